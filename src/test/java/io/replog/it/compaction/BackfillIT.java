@@ -74,7 +74,7 @@ class BackfillIT {
 
   @Test
   void anUpgradeAndARollbackInTheMiddleOfABackfillLoseNothing() throws IOException {
-    ReleasedJar release = ReleasedJar.of("0.9.0", processes);
+    ReleasedJar release = ReleasedJar.previous(processes);
     cluster = release.start(plan());
     fill();
     TestNode former = cluster.awaitActive();

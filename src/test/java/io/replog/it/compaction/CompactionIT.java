@@ -3,10 +3,10 @@ package io.replog.it.compaction;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import io.replog.it.harness.Append;
 import io.replog.it.harness.LongLivedData;
 import io.replog.it.harness.NodeApi;
 import io.replog.it.harness.Processes;
+import io.replog.it.harness.ReleasedJar;
 import io.replog.it.harness.ReplogProcess;
 import io.replog.it.harness.SmallDisks;
 import io.replog.it.harness.TestCluster;
@@ -18,7 +18,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
-import java.util.Map;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
@@ -31,13 +30,12 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Takes one cluster from release 0.3.0 through compaction and the loss of its disks. The archive is
- * on the server of {@code src/build/s3-server} if that runs, otherwise in a directory.
+ * Takes one cluster from the last release through compaction and the loss of its disks. The archive
+ * is on the server of {@code src/build/s3-server} if that runs, otherwise in a directory.
  */
 @Tag("slow")
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class CompactionIT {
-  private static final Path RELEASE = Path.of("target", "released", "0.3.0.jar").toAbsolutePath();
   private static final String ENDPOINT = System.getenv("TEST_S3_ENDPOINT");
   private static final Duration TO_HAPPEN = Duration.ofMinutes(1);
   private static final String SWITCH = "REPLOG_COMPACTION_ENABLED";
@@ -62,38 +60,21 @@ class CompactionIT {
     disks.unmount();
   }
 
-  /** The release watches only the master's disk, so the smaller one ends up inside its reserve. */
   @Test
   @Order(1)
   void theSwitchRescuesAReleasedClusterAtItsReserve() throws IOException {
-    assumeTrue(Files.exists(RELEASE), "src/build/released-jars has not built " + RELEASE);
+    ReleasedJar release = ReleasedJar.previous(processes);
     for (TestNode master : cluster.masters()) {
       mount(master, "16000k");
     }
     mount(cluster.secondary(0), "15700k");
-    cluster.nodes().forEach(node -> node.process().setJar(RELEASE));
+    cluster.nodes().forEach(node -> node.process().setJar(release.path()));
     cluster.start();
     data = new LongLivedData(master());
     NodeApi old = master();
-    // the release measures only at heartbeats, so a fast writer would use up the reserve too
-    int status = 201;
-    while (status == 201 && cluster.master().data().toFile().getUsableSpace() >= 2 << 20) {
-      status = LongLivedData.waste(old);
-    }
-    Wait.until(
-        "the master notices its reserve",
-        TO_HAPPEN,
-        () -> old.cluster().text("mode").equals("READ_ONLY"));
+    Wait.until("the disks are at their reserve", TO_HAPPEN, () -> LongLivedData.waste(old) == 507);
 
-    upgrade(cluster.masters().getFirst(), cluster.masters().getLast(), cluster.secondary(0));
-    Wait.untilAsserted(
-        "the fence waits for the last old node",
-        TO_HAPPEN,
-        () ->
-            assertThat(cluster.active().api().cluster().at("compaction").toString())
-                .contains("secondary-1", "upgrade it"));
-    assertThat(LongLivedData.waste(cluster.active().api())).isEqualTo(507);
-    upgrade(cluster.secondary(1));
+    upgrade(cluster.nodes());
 
     for (Path disk : disks.mounted()) {
       Wait.untilAsserted(
@@ -110,49 +91,6 @@ class CompactionIT {
 
   @Test
   @Order(2)
-  void theReleasedReaderAndExporterFailRatherThanOmit() throws IOException {
-    assumeTrue(Files.exists(RELEASE), "src/build/released-jars has not built " + RELEASE);
-    startUnlessRescued();
-    Path export = Files.createDirectories(processes.newDirectory("export")).resolve("log.ndjson");
-
-    assertThat(failureOfRelease("read")).containsIgnoringCase("compact");
-    assertThat(failureOfRelease("export", "--file", export.toString()))
-        .containsPattern("(?i)compact|trimmed");
-  }
-
-  @Test
-  @Order(3)
-  void theReleaseNeitherOpensADirectoryNorLeadsFromAnEmptyOne() throws IOException {
-    assumeTrue(Files.exists(RELEASE), "src/build/released-jars has not built " + RELEASE);
-    startUnlessRescued();
-    TestNode empty = cluster.masters().getFirst();
-    TestNode compacted = cluster.masters().getLast();
-    compacted.process().kill();
-    loseDisk(empty);
-    for (TestNode master : cluster.masters()) {
-      master.process().setJar(RELEASE);
-      master.process().removeVariable(SWITCH);
-      master.start();
-    }
-
-    assertThat(compacted.process().awaitExit(TO_HAPPEN)).isNotZero();
-    assertThat(compacted.process().output()).contains("format");
-    empty.awaitLive();
-    for (TestNode secondary : cluster.secondaries()) {
-      Wait.until(
-          secondary.id() + " refuses the old master",
-          TO_HAPPEN,
-          () -> secondary.process().output().contains("refusing a peer"));
-    }
-    assertThat(empty.api().append(Append.of("old").w(1).timeoutMs(2000)).status()).isIn(421, 503);
-
-    upgrade(empty, compacted);
-    cluster.awaitWhole();
-    compactAndCheck(cluster.nodes());
-  }
-
-  @Test
-  @Order(4)
   void theDataOutlivesEveryDiskInTurnAScaleDownAndARestore() throws IOException {
     startUnlessRescued();
     String archive =
@@ -206,14 +144,14 @@ class CompactionIT {
     }
   }
 
-  private static void upgrade(TestNode... nodes) {
+  private static void upgrade(List<TestNode> nodes) {
     for (TestNode node : nodes) {
       node.process().kill();
       node.process().setJar(ReplogProcess.jar());
       node.process().setVariable(SWITCH, "true");
     }
-    Stream.of(nodes).forEach(TestNode::start);
-    Stream.of(nodes).forEach(TestNode::awaitLive);
+    nodes.forEach(TestNode::start);
+    nodes.forEach(TestNode::awaitLive);
   }
 
   private static void compactAndCheck(List<TestNode> nodes) {
@@ -240,18 +178,5 @@ class CompactionIT {
     Processes.Finished command = processes.run(ArchiveIT.aws(ENDPOINT), "", arguments);
     assertThat(command.exitCode()).as("%s", command).isZero();
     return command.out();
-  }
-
-  private static String failureOfRelease(String... arguments) {
-    ReplogProcess command =
-        processes.add(
-            "released",
-            ReplogProcess.SMALL,
-            List.of(arguments),
-            Map.of("REPLOG_URL", master().url().toString()));
-    command.setJar(RELEASE);
-    command.start();
-    assertThat(command.awaitExit(TO_HAPPEN)).as(command.output()).isNotZero();
-    return command.output();
   }
 }

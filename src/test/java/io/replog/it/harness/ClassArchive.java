@@ -16,7 +16,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import java.util.zip.ZipFile;
 
 /**
  * The JVM's ahead-of-time caches of a jar's classes, with which it starts in less than half the
@@ -109,13 +108,10 @@ final class ClassArchive {
     Path work = Files.createTempDirectory(ofNodes.getParent(), "archive-");
     Path made = work.resolve("node.jsa");
     List<String> master = new ArrayList<>(List.of(MAKE_CACHE + made));
-    if (hasTraining()) { // with a secondary in the same JVM
-      master.addAll(List.of("-cp", "" + jar, Training.class.getName()));
-      master.addAll(List.of("" + (port + 1), work + "/secondary"));
-      master.addAll(List.of("master", "--secondaries", "" + TestNode.url(port + 1)));
-    } else {
-      master.addAll(List.of("-jar", "" + jar, "master"));
-    }
+    // with a secondary in the same JVM
+    master.addAll(List.of("-cp", "" + jar, Training.class.getName()));
+    master.addAll(List.of("" + (port + 1), work + "/secondary"));
+    master.addAll(List.of("master", "--secondaries", "" + TestNode.url(port + 1)));
     master.addAll(List.of("--port", "" + port, "--data", work + "/master"));
     Process process = start(master, settings(work), work);
     try {
@@ -137,13 +133,6 @@ final class ClassArchive {
       Processes.delete(work);
     } else {
       System.out.println("no cache of classes, starts are slower; see " + work);
-    }
-  }
-
-  /** Release 0.1.0 lacks the class. */
-  private boolean hasTraining() throws IOException {
-    try (var classes = new ZipFile(jar.toFile())) {
-      return classes.getEntry("io/replog/Training.class") != null;
     }
   }
 
@@ -198,10 +187,9 @@ final class ClassArchive {
             "/messages?concern=majority")) {
       api.get(path).expect(200);
     }
-    if (api.put("/v1/stream/training", "[1]").status() == 201 || isCurrent) { // since 0.3.0
-      api.post("/v1/stream/training", "2").expect(204);
-      api.get("/v1/stream/training").expect(200);
-    }
+    api.put("/v1/stream/training", "[1]").expect(201);
+    api.post("/v1/stream/training", "2").expect(204);
+    api.get("/v1/stream/training").expect(200);
   }
 
   /** Waits until a JVM has written its cache and has ended. */

@@ -3,6 +3,8 @@ package io.replog.it.harness;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.URL;
 import java.net.URLClassLoader;
 import java.nio.file.Files;
@@ -15,6 +17,16 @@ import java.util.concurrent.Callable;
 /** The jar of a release, which {@code src/build/released-jars} has built, and its programs. */
 public record ReleasedJar(Path path, Processes processes) {
   private static final Duration TO_END = Duration.ofMinutes(2);
+
+  /** Returns the version before this one. Skips the test if its jar is missing. */
+  public static ReleasedJar previous(Processes processes) {
+    try {
+      return of(
+          Files.readAllLines(Path.of("src/build/releases")).getLast().split(" ", 2)[0], processes);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
 
   /** Skips the test if the jar is missing. */
   public static ReleasedJar of(String version, Processes processes) {

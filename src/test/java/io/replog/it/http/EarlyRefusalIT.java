@@ -67,7 +67,7 @@ class EarlyRefusalIT {
   @ParameterizedTest
   @ValueSource(ints = {TOO_LONG, FAR_TOO_LONG})
   void theReleasedJavaClientGetsTheRefusal(int bytes) throws Exception {
-    ReleasedJar released = ReleasedJar.of("0.8.0", processes);
+    ReleasedJar released = ReleasedJar.previous(processes);
     for (int round = 0; round < ROUNDS; round++) {
       assertThat(released.call(ReleasedLongAppend.class, node.url(), "s", bytes)).isEqualTo(413);
     }

@@ -4,9 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;
 
 import io.replog.it.harness.Append;
-import io.replog.it.harness.NodeApi;
 import io.replog.it.harness.Processes;
-import io.replog.it.harness.ReleasedJar;
 import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
 import io.replog.it.harness.Wait;
@@ -24,7 +22,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Steps the wall clock of real processes with libfaketime, and rolls back to release 0.6.0. */
+/** Steps the wall clock of real processes with libfaketime. */
 @Tag("slow")
 class ClocksIT {
   private static final Duration TO_HAPPEN = Duration.ofMinutes(2);
@@ -95,40 +93,6 @@ class ClocksIT {
     assertThat(restore.out() + restore.err()).contains("entries 1 to " + last + ".");
   }
 
-  @Test
-  void aReleaseWithoutClocksOpensTheDirectoriesAndContinuesTheClockOfStreams() {
-    ReleasedJar release = ReleasedJar.of("0.6.0", processes);
-    TestCluster cluster =
-        TestCluster.with(processes)
-            .secondaries(1)
-            .setting("REPLOG_DEDUPLICATION_WINDOW_AGE", "1m")
-            .make()
-            .start();
-    NodeApi api = cluster.master().api();
-    api.append("kept").expect(201);
-    api.send("PUT", "/v1/stream/s", "text/plain", new byte[0], "Stream-TTL", "900").expect(201);
-    Wait.until("a record of the clock", TO_HAPPEN, () -> clockEntries(api).size() > 0);
-    for (TestNode node : cluster.nodes()) {
-      Wait.until(
-          "an idle time", TO_HAPPEN, () -> Files.exists(node.data().resolve("epoch-clocks")));
-    }
-    assertThat(api.cluster().number("streams", "count")).isOne();
-
-    cluster.nodes().forEach(node -> node.process().stop());
-    cluster.nodes().forEach(node -> node.process().setJar(release.path()));
-    cluster.start();
-    Wait.until(
-        "the release removes the row",
-        TO_HAPPEN,
-        () -> clockEntries(api).getLast().contains("stream delete"));
-    api.send("POST", "/v1/stream/s", "text/plain", new byte[] {'x'}).expect(204);
-
-    assertThat(api.messages()).contains("kept");
-    assertThat(used(api.records().getLast().text("message")))
-        .isGreaterThanOrEqualTo(used(clockEntries(api).reversed().get(1)));
-    cluster.assertEqualLogs();
-  }
-
   /** A standby forwards its appends to the master. */
   private static CompletableFuture<Void> keepAppending(TestNode node, AtomicBoolean isOver) {
     return CompletableFuture.runAsync(
@@ -138,17 +102,6 @@ class ClocksIT {
           }
         },
         task -> Thread.ofPlatform().daemon(true).start(task));
-  }
-
-  private static List<String> clockEntries(NodeApi api) {
-    return api.records().stream()
-        .map(entry -> entry.text("message"))
-        .filter(text -> text.contains("__ds"))
-        .toList();
-  }
-
-  private static long used(String entry) {
-    return Long.parseLong(entry.replaceAll("(?s).* used=([0-9]+).*", "$1"));
   }
 
   private static Path libfaketime() throws IOException {

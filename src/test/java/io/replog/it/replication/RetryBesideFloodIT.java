@@ -21,7 +21,7 @@ class RetryBesideFloodIT {
 
   @Test
   void aReleasedCommandAndAPlainRequestAreStoredOnce() {
-    ReleasedJar released = ReleasedJar.of("0.8.0", processes);
+    ReleasedJar released = ReleasedJar.previous(processes);
     TestCluster cluster = TestCluster.with(processes).masters(2).faults().make().start();
     TestNode old = cluster.active();
     TestNode next = cluster.otherMaster(old);

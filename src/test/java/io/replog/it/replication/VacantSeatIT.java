@@ -24,8 +24,8 @@ class VacantSeatIT {
   }
 
   @Test
-  void theStandbyLeadsNodesOfAReleaseThatCountsVacantSeats() {
-    Path release = ReleasedJar.of("0.8.0", processes).path();
+  void theStandbyLeadsNodesOfTheLastRelease() {
+    Path release = ReleasedJar.previous(processes).path();
     TestCluster cluster = TestCluster.with(processes).masters(2).make();
     List.of(cluster.master(), cluster.secondary(0), cluster.secondary(1))
         .forEach(node -> node.process().setJar(release));

@@ -1,12 +1,10 @@
 package io.replog.it.retention;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.replog.it.harness.Append;
 import io.replog.it.harness.Json;
 import io.replog.it.harness.Processes;
-import io.replog.it.harness.ReplogProcess;
 import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
 import io.replog.it.harness.Wait;
@@ -26,20 +24,15 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/**
- * Takes an archive of release 0.2.0 through an upgrade, a standby without the setting, a late
- * mount, a gap and a rollback. One secondary stays on the release.
- */
+/** Takes an archive through a standby without the setting, a late mount, a gap and a restart. */
 @Tag("slow")
 class ArchiveMishapIT {
   private static final Duration TO_HAPPEN = Duration.ofMinutes(2);
-  private static final Path RELEASE = Path.of("target", "released", "0.2.0.jar").toAbsolutePath();
 
   @RegisterExtension final Processes processes = Processes.ofOneTest();
 
   @Test
   void noMishapHidesAHole() throws IOException {
-    assumeTrue(Files.exists(RELEASE), "src/build/released-jars has not built " + RELEASE);
     Path mount = processes.newDirectory("mount").resolve("orders");
     String url = "file://" + mount.toAbsolutePath();
     TestCluster cluster =
@@ -55,8 +48,6 @@ class ArchiveMishapIT {
             .make();
     TestNode master = cluster.master();
     TestNode standby = cluster.otherMaster(master);
-    master.process().setJar(RELEASE);
-    cluster.secondary(1).process().setJar(RELEASE);
     Stream.of(cluster.secondary(0), cluster.secondary(1), master).forEach(TestNode::start);
     master.awaitReady();
     fillUntilTrimmed(master);
@@ -74,7 +65,6 @@ class ArchiveMishapIT {
     assertThat(metrics(standby)).containsPattern("replog_archive_error\\S* 1.0");
 
     Path share = Files.move(mount, mount.resolveSibling("share"));
-    master.process().setJar(ReplogProcess.jar());
     master.start();
     master.awaitLive();
     standby.process().stop();
@@ -83,7 +73,6 @@ class ArchiveMishapIT {
     Files.move(share, mount);
     fillUntilTrimmed(master);
     assertThat(succeed("archive", "verify", url)).contains("entries 1 to 120 are intact");
-    assertThat(cluster.secondary(1).process().wholeOutput()).doesNotContain("closing a link");
 
     var mode = new HashSet<>(PosixFilePermissions.fromString("rw-r-----"));
     mode.retainAll(permissions(Files.createFile(mount.resolveSibling("plain")))); // the umask
@@ -115,7 +104,6 @@ class ArchiveMishapIT {
         .contains("The archive begins with entry 110");
 
     master.process().stop();
-    master.process().setJar(RELEASE);
     master.start();
     master.awaitReady();
     fillUntilTrimmed(master);

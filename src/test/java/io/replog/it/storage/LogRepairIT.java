@@ -178,7 +178,7 @@ class LogRepairIT {
     stopForSkippedDamage(secondary);
     assertRepairsAtItsStart(secondary, cluster);
     stopForSkippedDamage(secondary);
-    secondary.process().setJar(ReleasedJar.of("0.7.0", processes).path());
+    secondary.process().setJar(ReleasedJar.previous(processes).path());
     assertRepairsAtItsStart(secondary, cluster);
   }
 

@@ -2,23 +2,21 @@ package io.replog.it.streams;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.catchThrowable;
 
 import io.replog.it.harness.Answer;
 import io.replog.it.harness.Processes;
-import io.replog.it.harness.ReleasedJar;
-import io.replog.it.harness.ReplogProcess;
 import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
 import io.replog.it.harness.Wait;
 import java.time.Duration;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** An operator gets room in a table of streams that the clients of 0.9.0 have filled. */
+/** An operator gets room in a table of streams that producers with their own ids have filled. */
 @Tag("slow")
 class FullTableIT {
   private static final int LIMIT_BYTES = 8192;
@@ -27,28 +25,26 @@ class FullTableIT {
 
   @RegisterExtension final Processes processes = Processes.ofOneTest();
 
-  private ReleasedJar release;
   private TestCluster cluster;
   private int appended;
 
   @Test
-  void theTableTakesWritesAgainWithAnAgeOfProducersAndNoStreamLosesData() throws Exception {
-    release = ReleasedJar.of("0.9.0", processes);
+  void theTableTakesWritesAgainWithAnAgeOfProducersAndNoStreamLosesData() {
     cluster =
-        release.start(
-            TestCluster.with(processes).setting("REPLOG_STREAMS_MEMORY", "" + LIMIT_BYTES));
+        TestCluster.with(processes)
+            .setting("REPLOG_STREAMS_MEMORY", "" + LIMIT_BYTES)
+            .make()
+            .start();
     TestNode master = cluster.master();
     for (int i = 0; i < STREAMS; i++) {
       cluster.api().send("PUT", "/v1/stream/s" + i, "text/plain", new byte[0]).expect(201);
     }
-    assertThat(catchThrowable(() -> append(1000))).hasStackTraceContaining("replog.streams.memory");
-    appended = IntStream.range(0, STREAMS).map(i -> read(master, i).split(";").length).sum();
+    while (appended <= 250 && produce(UUID.randomUUID().toString()).status() == 200) {
+      appended++;
+    }
     assertThat(appended).isBetween(150, 250);
 
-    master.process().setJar(ReplogProcess.jar());
-    cluster.secondary(0).process().setJar(ReplogProcess.jar());
-    restart(master, cluster.secondary(0));
-    assertThat(appendWithLongKey().expect(507).body()).contains("replog.streams.producer-age");
+    assertThat(produce("k".repeat(200)).expect(507).body()).contains("replog.streams.producer-age");
     assertThat(processes.run("status", "--url=" + master.url()).out())
         .containsPattern("Producers and keys: [89]\\d % of the streams' memory")
         .containsPattern("Remedy: .*replog.streams.producer-age");
@@ -68,29 +64,31 @@ class FullTableIT {
     assertEveryNodeHasAllAppends();
 
     master.process().removeVariable(AGE);
-    master.process().setJar(release.path());
     restart(master);
     append(30);
     assertEveryNodeHasAllAppends();
     cluster.assertEqualLogs();
   }
 
-  private void append(int count) throws Exception {
-    release.call(
-        ReleasedTableFiller.class, cluster.master().url(), STREAMS, appended, appended + count);
-    appended += count;
-  }
-
-  private Answer appendWithLongKey() {
-    String[] headers = {"Producer-Id", "k".repeat(200), "Producer-Epoch", "0", "Producer-Seq", "0"};
-    return cluster.api().send("POST", "/v1/stream/s0", "text/plain", "x".getBytes(UTF_8), headers);
-  }
-
-  private void restart(TestNode... nodes) {
-    for (TestNode node : nodes) {
-      node.process().stop();
-      node.start();
+  private void append(int count) {
+    for (int i = 0; i < count; i++) {
+      produce(UUID.randomUUID().toString()).expect(200);
+      appended++;
     }
+  }
+
+  /** Sends the next number to its stream, as the first append of a producer. */
+  private Answer produce(String id) {
+    String[] headers = {"Producer-Id", id, "Producer-Epoch", "0", "Producer-Seq", "0"};
+    String path = "/v1/stream/s" + appended % STREAMS;
+    return cluster
+        .api()
+        .send("POST", path, "text/plain", (appended + ";").getBytes(UTF_8), headers);
+  }
+
+  private void restart(TestNode node) {
+    node.process().stop();
+    node.start();
     cluster.awaitWhole();
   }
 

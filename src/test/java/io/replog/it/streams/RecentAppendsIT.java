@@ -44,7 +44,7 @@ class RecentAppendsIT {
   /** The producer repeats at the same master, and the keyed append at the next one. */
   @Test
   void aReleasedClientStoresEachValueOnceAndGoesOn() throws Exception {
-    ReleasedJar released = ReleasedJar.of("0.10.0", processes);
+    ReleasedJar released = ReleasedJar.previous(processes);
     cluster = TestCluster.with(processes).masters(2).defaultTimeouts().make().start();
     active = cluster.awaitActive();
     active.api().put(STREAM, "").expect(201);
@@ -65,7 +65,7 @@ class RecentAppendsIT {
 
   @Test
   void releasedNodesRestoreTheProducer() {
-    ReleasedJar released = ReleasedJar.of("0.10.0", processes);
+    ReleasedJar released = ReleasedJar.previous(processes);
     cluster = TestCluster.with(processes).masters(2).defaultTimeouts().make();
     active = cluster.master();
     cluster.nodes().stream().skip(1).forEach(node -> node.process().setJar(released.path()));

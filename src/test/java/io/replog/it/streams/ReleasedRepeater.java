@@ -7,7 +7,7 @@ import io.replog.client.ReplogClient;
 import java.net.URI;
 import java.util.concurrent.Callable;
 
-/** A user's program. {@link RecentAppendsIT} loads it with the Java client of release 0.10.0. */
+/** A user's program. {@link RecentAppendsIT} loads it with the released Java client. */
 public record ReleasedRepeater(URI url) implements Callable<String> {
   private static final String JSON = "application/json";
 

@@ -20,6 +20,7 @@ import io.replog.client.Pool;
 import io.replog.client.ReplogClient;
 import io.replog.it.harness.PrintedPrograms;
 import io.replog.it.harness.Processes;
+import io.replog.it.harness.ReleasedJar;
 import io.replog.it.harness.ReplogProcess;
 import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
@@ -27,8 +28,6 @@ import io.replog.it.harness.Wait;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
-import java.net.URL;
-import java.net.URLClassLoader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -93,7 +92,6 @@ class WorkersIT {
       """;
 
   private static final String FAIL_ONCE = "[ $REPLOG_STREAM_ATTEMPT -gt 1 ]";
-  private static final Path RELEASE = Path.of("target/released/0.4.0.jar").toAbsolutePath();
   private static final List<String> SECOND_ATTEMPT = List.of("1 a", "2 a", "stored true");
 
   @RegisterExtension static final Processes PROCESSES = Processes.ofAllTests();
@@ -248,19 +246,12 @@ class WorkersIT {
   @Test
   @Order(1)
   void theWorkersOfTheLastReleaseWorkWithThisNode() throws Exception {
-    assumeTrue(Files.exists(RELEASE), "src/build/released-jars has not built " + RELEASE);
-    URL[] path = {
-      RELEASE.toUri().toURL(), getClass().getProtectionDomain().getCodeSource().getLocation()
-    };
-    try (var loader = new URLClassLoader(path, ClassLoader.getPlatformClassLoader())) {
-      var constructor = loader.loadClass(ReleasedWorker.class.getName()).getConstructors()[0];
-      assertThat(((Callable<?>) constructor.newInstance(standby.url())).call())
-          .isEqualTo(SECOND_ATTEMPT);
-    }
+    ReleasedJar release = ReleasedJar.previous(PROCESSES);
+    assertThat(release.call(ReleasedWorker.class, standby.url())).isEqualTo(SECOND_ATTEMPT);
 
     append("old/1", 1);
     ReplogProcess worker = prepare("old/", "2s", "" + master.url(), FAIL_ONCE);
-    worker.setJar(RELEASE);
+    worker.setJar(release.path());
     worker.start();
     eventually(() -> isDrained("old/"));
     worker.stop();
@@ -270,11 +261,11 @@ class WorkersIT {
   @Test
   @Order(1)
   void theseWorkersWaitForANodeOfTheLastReleaseAndWorkWithIt() throws Exception {
-    assumeTrue(Files.exists(RELEASE), "src/build/released-jars has not built " + RELEASE);
+    ReleasedJar release = ReleasedJar.previous(PROCESSES);
     TestNode old = TestCluster.with(PROCESSES).secondaries(0).registering().make().master();
     ReplogProcess worker = worker("new/", "2s", "" + old.url(), FAIL_ONCE);
     eventually(() -> worker.output().contains("waiting for the cluster"));
-    old.process().setJar(RELEASE);
+    old.process().setJar(release.path());
     old.start();
     old.awaitReady();
 
@@ -290,9 +281,9 @@ class WorkersIT {
         .containsOnlyOnce("waiting for the cluster")
         .contains("attempt 1 exited with 1")
         .doesNotContain("404");
-    assertThat(replogAt(old, 0, "status")).contains("Streams: 2").doesNotContain("pool");
+    assertThat(replogAt(old, 0, "status")).contains("Streams: 2");
     assertThat(replogAt(old, 0, "stream reset new/1 --reader pool")).isEmpty();
-    assertThat(replogAt(old, 1, "pool list")).contains("needs release 0.5.0");
+    assertThat(replogAt(old, 0, "pool list")).contains("new/");
     old.process().kill();
   }
 

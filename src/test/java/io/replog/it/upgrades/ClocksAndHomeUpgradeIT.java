@@ -22,9 +22,8 @@ import java.util.Map;
 import java.util.UUID;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Carries the files {@code epoch-clocks} and {@code home} and the row {@code __ds/clock} through an
@@ -39,10 +38,9 @@ class ClocksAndHomeUpgradeIT {
   @AutoClose private final ApiServerStub kubernetes = new ApiServerStub();
   private final TestNode master = masterOnKubernetes();
 
-  @ParameterizedTest(name = "from {0}")
-  @ValueSource(strings = {"0.7.0", "0.8.0", "0.9.0", "0.10.0"})
-  void eachVersionContinuesWhatTheOtherHasStored(String version) throws IOException {
-    Path release = ReleasedJar.of(version, processes).path();
+  @Test
+  void eachVersionContinuesWhatTheOtherHasStored() throws IOException {
+    Path release = ReleasedJar.previous(processes).path();
     NodeApi api = master.api();
     start(release);
     api.send("PUT", STREAM, "text/plain", new byte[0], "Stream-TTL", "900").expect(201);

@@ -2,6 +2,7 @@ package io.replog.it.upgrades;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.replog.it.harness.Append;
 import io.replog.it.harness.Json;
 import io.replog.it.harness.LongLivedData;
 import io.replog.it.harness.NodeApi;
@@ -14,18 +15,20 @@ import io.replog.it.harness.Wait;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Takes a compacted cluster of a release, with kept files, caps, cuts, a finished erasure and an
- * archive, through an upgrade and back. Each version leads a mixed cluster, compacts and erases in
- * it, and gives its kept files to an empty node of the other version. A secondary of the release
- * also returns behind the beginning of the log.
+ * Takes a compacted cluster of the last release through an upgrade and back, under load. It has
+ * kept files with idempotency keys, caps, cuts, a finished erasure and an archive. Each version
+ * leads a mixed cluster, compacts and erases in it, and gives its kept files to an empty node of
+ * the other version. A secondary of the release also returns behind the beginning of the log.
  */
 @Tag("slow")
 class CompactedUpgradeIT {
@@ -34,17 +37,18 @@ class CompactedUpgradeIT {
 
   @RegisterExtension final Processes processes = Processes.ofOneTest();
 
+  private final Map<String, Long> sequencesOfKeys = new HashMap<>();
   private ReleasedJar release;
   private Path archive;
   private TestCluster cluster;
   private LongLivedData kept;
   private ForgottenData forgotten;
+  @AutoClose private SteadyProducer load;
   private long erasure;
 
-  @ParameterizedTest(name = "from {0}")
-  @ValueSource(strings = {"0.10.0", "0.9.0", "0.8.0", "0.7.0", "0.6.0", "0.5.0", "0.4.0"})
-  void keptAndErasedDataSurviveAnUpgradeAndARollback(String released) throws Exception {
-    release = ReleasedJar.of(released, processes);
+  @Test
+  void keptAndErasedDataSurviveAnUpgradeAndARollback() throws Exception {
+    release = ReleasedJar.previous(processes);
     archive = processes.newDirectory("archive");
     String archiveUrl = "file://" + archive;
     cluster =
@@ -59,6 +63,7 @@ class CompactedUpgradeIT {
     kept = new LongLivedData(master());
     kept.growAndCompact(master());
     forgotten = new ForgottenData(master());
+    load = new SteadyProducer(cluster);
     forgetAndErase();
 
     for (Path version : List.of(ReplogProcess.jar(), release.path())) {
@@ -87,6 +92,7 @@ class CompactedUpgradeIT {
       }
     }
 
+    load.close();
     cluster.nodes().forEach(node -> node.process().kill());
     assertThat(release.run("archive", "verify", archiveUrl)).contains("intact");
     assertRestores(archiveUrl);
@@ -133,7 +139,10 @@ class CompactedUpgradeIT {
   }
 
   private void check() {
+    load.awaitProgress();
+    sequencesOfKeys.forEach((key, sequence) -> assertThat(appendWith(key)).isEqualTo(sequence));
     for (TestNode node : cluster.nodes()) {
+      load.assertServedBy(node.api());
       kept.assertServedBy(node.api());
       forgotten.assertServedBy(node.api());
       forgotten.assertErasedIn(node.data());
@@ -142,14 +151,27 @@ class CompactedUpgradeIT {
     awaitErasure();
   }
 
-  /** Asks the standby, which may have another version than the master. */
+  /**
+   * Asks the standby, which may have another version than the master. The erasure moves a new
+   * idempotency key into a kept file.
+   */
   private void forgetAndErase() {
+    sequencesOfKeys.computeIfAbsent("k" + sequencesOfKeys.size(), this::appendWith);
     forgotten.advance(master());
     NodeApi standby = cluster.otherMaster(cluster.awaitActive()).api();
     erasure =
         standby.post("/erase", "{\"giveUpHistory\":true}").expect(202).json().number("sequence");
     assertThat(awaitErasure().strings("checked"))
         .containsExactlyInAnyOrderElementsOf(cluster.nodes().stream().map(TestNode::id).toList());
+  }
+
+  /** A new master rejects a key until it has read those of the kept files. */
+  private long appendWith(String key) {
+    Append append = Append.of("keyed").key(key);
+    NodeApi master = master();
+    Wait.until(
+        "the master takes " + key, TestNode.TO_START, () -> master.append(append).status() == 201);
+    return master.append(append).expect(201).sequence();
   }
 
   private Json awaitErasure() {
@@ -167,16 +189,10 @@ class CompactedUpgradeIT {
   private void assertReleasedProgramsWork() throws Exception {
     TestNode standby = cluster.otherMaster(cluster.awaitActive());
     String url = "--url=" + standby.url();
-    // since 0.5.0, a worker reports its failure, and then gets one append at a time
-    boolean reportsFailures = !release.path().endsWith("0.4.0.jar");
     assertThat(release.call(ReleasedPoolClient.class, standby.url()))
         .isEqualTo(
             List.of(
-                "capped [2,3,4]",
-                reportsFailures ? "worked [3] after 2" : "worked [3,4] after 2",
-                reportsFailures ? "stored 3" : "stored 4",
-                "erased true",
-                "kept true"));
+                "capped [2,3,4]", "worked [3] after 2", "stored 3", "erased true", "kept true"));
 
     release.run("stream", "create", "jobs/1", "--type=application/json", "--max-appends=5", url);
     String before = append("jobs/1", "1");

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 
-/** A user's program. {@link CompactedUpgradeIT} loads it with the Java client of a release. */
+/** A user's program. {@link CompactedUpgradeIT} loads it with the released Java client. */
 public record ReleasedPoolClient(URI url) implements Callable<List<String>> {
   private static final String JSON = "application/json";
 

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.Callable;
 
-/** A user's program. {@link StreamsUpgradeIT} loads it with the Java client of release 0.3.0. */
+/** A user's program. {@link StreamsUpgradeIT} loads it with the released Java client. */
 public record ReleasedStreamClient(URI url) implements Callable<List<String>> {
   private static final String JSON = "application/json";
 
@@ -24,7 +24,6 @@ public record ReleasedStreamClient(URI url) implements Callable<List<String>> {
       try (var producer = stream.producer(JSON)) {
         producer.send("3".getBytes(UTF_8)).get();
       }
-      @SuppressWarnings("deprecation") // the releases have no other name for it
       String end = stream.closeStream();
       stream.readLast(1, page -> seen.add("last " + page.text()));
       stream.work("worker", page -> seen.add("worked " + page.text()));

@@ -18,8 +18,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Takes streams of release 0.3.0, with forks, a TTL, a producer, a position, {@code streams} files
- * and an archive, through an upgrade and back. Each version leads a mixed cluster.
+ * Takes uncompacted streams of the last release, with forks, a TTL, a producer, a position, {@code
+ * streams} files and an archive, through an upgrade and back. Each version leads a mixed cluster.
  */
 @Tag("slow")
 class StreamsUpgradeIT {
@@ -38,7 +38,7 @@ class StreamsUpgradeIT {
 
   @Test
   void streamsSurviveAnUpgradeAndARollback() throws Exception {
-    release = ReleasedJar.of("0.3.0", processes);
+    release = ReleasedJar.previous(processes);
     String archive = "file://" + processes.newDirectory("archive").toAbsolutePath();
     cluster =
         release.start(

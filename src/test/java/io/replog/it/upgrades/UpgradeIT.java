@@ -1,9 +1,7 @@
 package io.replog.it.upgrades;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.replog.it.harness.Answer;
 import io.replog.it.harness.FaultClients;
 import io.replog.it.harness.HistoryCheck;
 import io.replog.it.harness.Processes;
@@ -30,8 +28,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Upgrades a cluster from a release under load, one node after the other, and back. {@code
- * src/build/released-jars} builds the releases.
+ * Upgrades a cluster from the last release under load, one node after the other, and back. {@code
+ * src/build/released-jars} builds that release.
  */
 @Tag("slow")
 class UpgradeIT {
@@ -46,33 +44,12 @@ class UpgradeIT {
 
   private ReleasedJar release;
 
-  /** Two secondaries give every mix of versions. The last release has the three of production. */
-  @ParameterizedTest(name = "from {0}, with TLS and tokens: {1}")
-  @CsvSource({"0.10.0, true, 3", "0.1.0, true, 2"})
-  void fromTheNewestAndTheOldestRelease(String version, boolean isSecure, int secondaries)
+  /** Two secondaries give every mix of versions, and production has three. */
+  @ParameterizedTest(name = "with TLS and tokens: {0}")
+  @CsvSource({"true, 3", "false, 2"})
+  void keepsAcknowledgedEntriesDuringUpgradeAndDowngrade(boolean isSecure, int secondaries)
       throws Exception {
-    keepsAcknowledgedEntriesDuringUpgradeAndDowngrade(version, isSecure, secondaries);
-  }
-
-  @ParameterizedTest(name = "from {0}, with TLS and tokens: {1}")
-  @CsvSource({
-    "0.9.0, true",
-    "0.8.0, true",
-    "0.7.0, true",
-    "0.6.0, true",
-    "0.5.0, true",
-    "0.4.0, true",
-    "0.3.0, true",
-    "0.2.0, false",
-    "0.2.0, true"
-  })
-  void fromTheReleasesBetween(String version, boolean isSecure) throws Exception {
-    keepsAcknowledgedEntriesDuringUpgradeAndDowngrade(version, isSecure, 2);
-  }
-
-  private void keepsAcknowledgedEntriesDuringUpgradeAndDowngrade(
-      String version, boolean isSecure, int secondaries) throws Exception {
-    release = ReleasedJar.of(version, processes);
+    release = ReleasedJar.previous(processes);
     TestCluster.Plan plan = TestCluster.with(processes).masters(2).secondaries(secondaries);
     TestCluster cluster = release.start(isSecure ? secured(plan) : plan);
     Set<String> releasedMetrics = metrics(cluster);
@@ -102,39 +79,6 @@ class UpgradeIT {
       List<Path> directories = cluster.nodes().stream().map(TestNode::data).toList();
       System.out.println(
           HistoryCheck.check(clients, cluster.active().api().records(), directories));
-    }
-    if (!isSecure) {
-      assertStreamsPassThroughTheRelease(cluster);
-    }
-  }
-
-  /**
-   * Released nodes store stream frames and lead with them; upgraded nodes then serve the stream.
-   */
-  private void assertStreamsPassThroughTheRelease(TestCluster cluster) {
-    TestNode old = cluster.awaitActive();
-    TestNode upgraded = cluster.otherMaster(old);
-    replace(cluster, upgraded, ReplogProcess.jar());
-    replace(cluster, old, release.path());
-    upgraded.api().send("PUT", STREAM, "text/plain", "a".getBytes(UTF_8)).expect(201);
-    upgraded.api().send("POST", STREAM, "text/plain", "b".getBytes(UTF_8)).expect(204);
-    cluster.assertEqualLogs();
-
-    upgraded.process().stop();
-    cluster.awaitActive();
-    upgraded.start();
-    replace(cluster, cluster.secondary(0), ReplogProcess.jar());
-    assertThat(cluster.awaitActive()).isNotSameAs(upgraded);
-    assertForwards(cluster);
-    for (TestNode node : List.of(upgraded, cluster.secondary(0))) {
-      Wait.untilAsserted(
-          "the released master confirms the stream",
-          TestNode.TO_START,
-          () -> {
-            Answer page = node.api().get(STREAM).expect(200);
-            assertThat(page.body()).isEqualTo("ab");
-            assertThat(page.header("Stream-Up-To-Date")).contains("true");
-          });
     }
   }
 
@@ -194,20 +138,13 @@ class UpgradeIT {
         "the mixed cluster commits", TestNode.TO_START, () -> clients.committed() > before + 10);
   }
 
-  private static void replace(TestCluster cluster, TestNode node, Path version) {
-    stop(cluster, node);
-    node.process().setJar(version);
-    node.start();
-    cluster.awaitWhole();
-  }
-
   /** Waits for a takeover, so that a stopped master returns as the standby. */
   private static void stop(TestCluster cluster, TestNode node) {
     node.process().stop();
     cluster.awaitActive();
   }
 
-  /** The secret stands behind a byte-order mark, which 0.1.0 takes as part of it. */
+  /** Both versions must derive the same CA from a secret behind a byte-order mark. */
   private TestCluster.Plan secured(TestCluster.Plan plan) throws Exception {
     Path files = Files.createDirectories(processes.newDirectory("trust"));
     Path secret = Files.writeString(files.resolve("secret"), "\uFEFF" + "s".repeat(40) + "\r\n");

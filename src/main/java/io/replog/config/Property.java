@@ -124,9 +124,10 @@ public record Property<T>(
       NODE.setting("new-cluster", bool(), "false")
           .flag("--new-cluster", Scope.MASTER)
           .describedAs(
-              "A master starts a new log even if some secondaries do not answer. Only safe if none"
-                  + " of these secondaries has a log. Only valid for the master with the id"
-                  + " `master-0`, except on Kubernetes.");
+              "A master starts a new log even if some secondaries do not answer, or have the log of"
+                  + " another cluster. Only safe if none of these secondaries has a log that you"
+                  + " need. Only valid for the master with the id `master-0`, except on"
+                  + " Kubernetes.");
   public static final Property<URI> MASTER =
       NODE.setting("master", url())
           .flag("--master URL", Scope.SECONDARY)

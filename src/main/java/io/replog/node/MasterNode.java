@@ -174,6 +174,7 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
   }
 
   private void begin() {
+    context.secondLogGuard().onStarted();
     for (String url : config.declared()) {
       context.secondaries().add(url, null);
     }

@@ -148,7 +148,7 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
     ready = role.isReady();
     removed = role.isRemoved();
     wantsRegistration = role.wantsRegistration();
-    logMissingMaster(wantsRegistration && !role.isWithdrawn());
+    logMissingMaster(role.missesMaster() && !role.isWithdrawn());
     boolean changed = !now.equalsIgnoringContact(view);
     view = now;
     if (changed) {

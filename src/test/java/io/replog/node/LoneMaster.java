@@ -76,7 +76,7 @@ final class LoneMaster implements NodeLoop {
             "http://master-0",
             1 << 16,
             List.of(),
-            BootstrapMode.QUORUM,
+            BootstrapMode.FORCED,
             Settings.defaults(NodeSettings.Detection.class),
             Settings.defaults(NodeSettings.Replication.class),
             Records.with(Settings.defaults(NodeSettings.Appends.class), "deduplicationEntries", 1),

@@ -146,7 +146,10 @@ final class Availability {
   }
 
   private String whyNotActive() {
-    return Objects.requireNonNullElse(handover.refusal(), NO_CONFIGURATION);
+    String secondLog = context.secondLogGuard().refusal();
+    return secondLog != null
+        ? secondLog
+        : Objects.requireNonNullElse(handover.refusal(), NO_CONFIGURATION);
   }
 
   private @Nullable ReadOnlyReason reason() {
@@ -160,7 +163,9 @@ final class Availability {
   }
 
   private @Nullable ReadOnlyReason reasonOfCluster() {
-    if (awaitsFirstConfiguration() || handover.refusal() != null) {
+    if (awaitsFirstConfiguration()
+        || handover.refusal() != null
+        || context.secondLogGuard().refusal() != null) {
       return ReadOnlyReason.NOT_ACTIVE;
     }
     boolean hasQuorum = context.state().membership().writeQuorum(this::canStoreEntries);

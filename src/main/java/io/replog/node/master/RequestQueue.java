@@ -5,6 +5,7 @@ import io.replog.node.api.Node.Cancellable;
 import io.replog.node.local.DeferredCancellation;
 import io.replog.node.membership.MasterContext;
 import io.replog.storage.disk.StorageException;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
@@ -14,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Brings the requests of clients from their threads to the current {@link Phase}. During a {@link
- * ClockCorrection} it holds them, and then runs them in their order. Any thread may call the public
- * methods, and only the node's thread the others.
+ * ClockCorrection} it holds them, and then runs them in their order. It also holds the writes that
+ * reach a master before its secondaries have had the time to register. Any thread may call the
+ * public methods, and only the node's thread the others.
  */
 public final class RequestQueue {
   /**
@@ -24,10 +26,16 @@ public final class RequestQueue {
    */
   private static final Refusal.Overloaded QUEUE_FULL = new Refusal.Overloaded(1024);
 
+  private static final Duration EARLY_CHECK = Duration.ofMillis(20);
+
   private final PhaseMachine phases;
   private final MasterContext context;
   private final Semaphore queuePlaces = new Semaphore(QUEUE_FULL.limit());
   private final ArrayDeque<Runnable> held = new ArrayDeque<>();
+
+  /** Kept apart from {@link #held}, because registrations must pass them. */
+  private final ArrayDeque<Runnable> earlyWrites = new ArrayDeque<>();
+
   private boolean isHolding;
 
   RequestQueue(PhaseMachine phases, MasterContext context) {
@@ -56,12 +64,12 @@ public final class RequestQueue {
         () -> {
           queuePlaces.release();
           int limit = context.config().appends().maxWaiting();
-          if (held.size() >= limit) {
+          if (held.size() + earlyWrites.size() >= limit) {
             onTaken.run();
             onRefused.accept(new Refusal.Overloaded(limit));
             return;
           }
-          runOrHold(
+          runOrHoldWrite(
               () -> {
                 onTaken.run();
                 start(request, onRefused, handle);
@@ -103,6 +111,35 @@ public final class RequestQueue {
   void release() {
     isHolding = false;
     runHeld();
+  }
+
+  private void runOrHoldWrite(Runnable write) {
+    if (earlyWrites.isEmpty() && !isEarly()) {
+      runOrHold(write);
+      return;
+    }
+    earlyWrites.add(write);
+    if (earlyWrites.size() == 1) {
+      releaseEarlyWrites();
+    }
+  }
+
+  private boolean isEarly() {
+    return context.secondLogGuard().awaitsSecondaries()
+        && phases.phase() instanceof ActiveMaster
+        && !phases.isRetired();
+  }
+
+  private void releaseEarlyWrites() {
+    if (isEarly()) {
+      context.loop().schedule(EARLY_CHECK, this::releaseEarlyWrites);
+      return;
+    }
+    held.addAll(earlyWrites);
+    earlyWrites.clear();
+    if (!isHolding) {
+      runHeld();
+    }
   }
 
   private void runOrHold(Runnable request) {

@@ -55,6 +55,7 @@ public final class MasterContext {
   private final DesiredMembers desired;
   private final Ownership ownership;
   private final MissingSecondaries missingSecondaries;
+  private final SecondLogGuard secondLogGuard = new SecondLogGuard(this);
   private final OtherMasters otherMasters;
   private final KeptReplica kept;
   private final StoreSteps storeSteps;
@@ -213,6 +214,10 @@ public final class MasterContext {
 
   public Ownership ownership() {
     return ownership;
+  }
+
+  public SecondLogGuard secondLogGuard() {
+    return secondLogGuard;
   }
 
   public MissingSecondaries missingSecondaries() {

@@ -87,6 +87,7 @@ public final class Reconfiguration {
     if (!known) {
       return new RegistrationResult.NotFound();
     }
+    context.secondLogGuard().onRemoval(node);
     leaving.add(node);
     proposeNextStep();
     return new RegistrationResult.Leaving();

@@ -91,6 +91,7 @@ public final class PeerSession {
   private long attempt;
   private boolean hasReported;
   private boolean isInOtherCluster;
+  private boolean wasInOtherCluster;
   private long silentTicks;
   private long partsReceived;
   private @Nullable Long slowCopyAtNanos;
@@ -178,6 +179,11 @@ public final class PeerSession {
   /** Returns whether the node at this URL belongs to another cluster. */
   public boolean isInOtherCluster() {
     return isInOtherCluster;
+  }
+
+  /** Like {@link #isInOtherCluster}, for the last answer, also if its link has closed since. */
+  public boolean wasInOtherCluster() {
+    return wasInOtherCluster;
   }
 
   public NodeStatus status() {
@@ -402,6 +408,7 @@ public final class PeerSession {
     if (fromSecondary instanceof WrongCluster) {
       boolean isKnown = isInOtherCluster;
       isInOtherCluster = true;
+      wasInOtherCluster = true;
       if (!isKnown) { // it answers each status request so
         listener.onMessage(this, fromSecondary);
       }
@@ -411,6 +418,7 @@ public final class PeerSession {
       replicaStatus = response.status();
       hasReported = true;
       isInOtherCluster = false;
+      wasInOtherCluster = false;
       certificateProblem = null;
       backoff.reset();
       if (lossLogged) {

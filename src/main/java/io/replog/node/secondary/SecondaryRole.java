@@ -196,10 +196,18 @@ public final class SecondaryRole {
   }
 
   /**
-   * Returns whether this node has to register with a master. That is the case if it has not heard a
-   * master for {@code replog.unhealthy}, unless it lost its seat while it was running.
+   * Returns whether this node has to register with a master. It does so as soon as the link to its
+   * master closes, because a master that returns with an empty directory waits only briefly.
    */
   public boolean wantsRegistration() {
+    return missesMaster() || (master == null && !readiness.isRemoved());
+  }
+
+  /**
+   * Returns whether this node has not heard a master for {@code replog.unhealthy}, unless it lost
+   * its seat while it was running.
+   */
+  public boolean missesMaster() {
     boolean heard =
         active != null
             && voteGranter.timeSinceMasterHeard().compareTo(config.detection().unhealthy()) < 0;

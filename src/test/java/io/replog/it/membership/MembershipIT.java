@@ -2,6 +2,7 @@ package io.replog.it.membership;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.replog.it.harness.Append;
 import io.replog.it.harness.FaultClients;
 import io.replog.it.harness.HistoryCheck;
 import io.replog.it.harness.Json;
@@ -9,6 +10,7 @@ import io.replog.it.harness.Processes;
 import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
 import io.replog.it.harness.Wait;
+import io.replog.storage.disk.DurableFiles;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -29,6 +31,26 @@ class MembershipIT {
   private static final int PROGRESS = 100;
 
   @RegisterExtension final Processes processes = Processes.ofOneTest();
+
+  @Test
+  void aMasterThatReturnsWithAnEmptyDirectoryAcknowledgesNoAppend() throws Exception {
+    TestCluster cluster = TestCluster.with(processes).secondaries(1).registering().make().start();
+    TestNode master = cluster.master();
+    master.api().append(Append.of("first log").w("all")).expect(201);
+    master.process().kill();
+    DurableFiles.deleteTree(master.data());
+    master.start();
+    master.awaitListening();
+
+    Json problem = master.api().append(Append.of("second log").w("all")).expect(503).json();
+    assertThat(problem.text("detail")).contains("secondary-0", "--join", "--new-cluster");
+
+    master.process().stop();
+    master.process().setVariable("REPLOG_NEW_CLUSTER", "true");
+    master.start();
+    master.awaitReady();
+    assertThat(master.api().append(Append.of("second log")).expect(201).sequence()).isOne();
+  }
 
   @Test
   void secondariesJoinAndLeaveUnderLoad() throws Exception {

@@ -8,6 +8,7 @@ import io.replog.node.SecondaryNode;
 import io.replog.node.api.Faults;
 import io.replog.node.api.Node;
 import io.replog.node.evidence.EvidenceKeys;
+import io.replog.node.local.BootstrapMode;
 import io.replog.node.local.NodeConfig;
 import io.replog.node.local.NodeLoop;
 import io.replog.node.membership.ClusterEnvironment;
@@ -603,6 +604,11 @@ public final class SimNode {
 
   public long lostDisks() {
     return lostDisks;
+  }
+
+  /** Gives the node {@code --new-cluster}, from its next start on. */
+  public void forcesNewCluster() {
+    config = Records.with(config, "bootstrap", BootstrapMode.FORCED);
   }
 
   /** Makes the node join a cluster and never begin a log, from its next start on. */

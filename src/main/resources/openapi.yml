@@ -886,9 +886,11 @@ paths:
       summary: Renew, release or fail a lease; retry or skip a stream's next append
       description: >-
         renew starts the lease's time again. release frees the stream at once, and counts as no attempt. fail counts an attempt and
-        frees the stream after a pause; its pages then have one append each, until the position has passed the failed page.
+        frees the stream after a pause. After a fail, or a lease that has run out, the stream's pages have one append each,
+        until the position has passed that page.
         These three get 409 if the lease has ended. retry ends a pause. skip stores the position after the next append, or the first
-        offset that remains if that append is gone. These two get 412 if the position is not from.
+        offset that remains if that append is gone. These two get 412 if the position is not from. skip gets 409 while a page has
+        failed and the next append has not failed alone, unless force is true.
         Only the active master serves them, and a standby forwards them.
       parameters:
         - {name: reader, in: path, required: true, schema: {type: string}, example: mailer}
@@ -906,6 +908,7 @@ paths:
                 error: {type: string, description: "For fail: the cause. The pool's view shows its first KiB"}
                 pauseMs: {type: integer, minimum: 0, maximum: 3600000, description: "For fail. By default the pause doubles from 1 s to 5 min"}
                 from: {type: string, description: "For retry and skip: the reader's position"}
+                force: {type: boolean, description: "For skip: also skip an append that may be a good one"}
               additionalProperties: false
             examples:
               renew: {value: {action: renew, lease: 1-1-5c2f09e1-0-1-7530-1}}

@@ -15,7 +15,6 @@ const LONGEST_WAIT = 30_000;
 /** A page of JSON ends with this member. Within a string its quotes would be escaped. */
 const MESSAGES = ',"messages":';
 /** How the master's own error begins if a worker has reported nothing. */
-const EXPIRED = 'the lease has ended';
 
 /** @type {Pool & {behind: Behind[]} | null} */
 let pool = null;
@@ -83,13 +82,6 @@ function appendBlock() {
 /** @param {Behind} stream */
 const mayBeGood = ({ error, failedAlone, state }) => error !== undefined && !failedAlone && state !== 'gone';
 
-/**
- * After a reported failure the master hands out single appends, but not after an expired lease.
- * @param {Behind} stream
- */
-const doubt = ({ error }) => `A later append may have caused the error. ${error?.startsWith(EXPIRED)
-  ? 'Let the workers claim with a limit of 1 to find out.' : 'The next attempt gets this one alone.'}`;
-
 /** @param {Behind} stream */
 function details(stream) {
   const { name, lag, attempt, error, failedAlone, sinceMs, retryInMs, state } = stream;
@@ -105,11 +97,11 @@ function details(stream) {
     h('div', {}, error !== undefined && [h('h3', {}, 'Last error'), block('Last error', error || 'The worker gave no reason.', 'error')]),
     h('h3', {}, failedAlone ? 'The append that fails' : `The next append${mayBeGood(stream) ? ', which may be a good one' : ''}`),
     appendBlock(),
-    h('p', { class: 'hint' }, mayBeGood(stream) && `${doubt(stream)} `,
+    h('p', { class: 'hint' }, mayBeGood(stream) && 'A later append may have caused the error. The next attempt gets this one alone. ',
       link({ view: 'streams', prefix: name, stream: name }, {}, 'Show the stream')),
     h('div', { class: 'buttons' },
       h('button', { type: 'button', id: 'retry', disabled: isBusy || !hasFailed }, 'Retry now …'),
-      h('button', { type: 'button', id: 'skip', class: 'second danger', disabled: isBusy }, 'Skip …')),
+      h('button', { type: 'button', id: 'skip', class: 'second danger', disabled: isBusy || mayBeGood(stream) }, 'Skip …')),
   ];
 }
 
@@ -151,7 +143,6 @@ function question(action, reader, stream) {
   const text = state === 'gone'
     ? [h('p', {}, `The stream no longer has the appends at the position of ${who}. The workers go on with the oldest append that remains.`)]
     : [h('p', {}, `The workers of ${who} go on after this append, and do not handle it. It stays in the stream for other readers.`), appendBlock()];
-  if (mayBeGood(stream)) text.unshift(note('warn', 'This append may be a good one.', doubt(stream)));
   return confirmed({ title: state === 'gone' ? `Skip the lost appends of ${what}?` : `Skip one append of ${what}?`, text, action: 'Skip', isFinal: true });
 }
 

@@ -63,22 +63,33 @@ public final class Pools {
   public void retry(String reader, String stream, String from) throws ClientException {
     retries.send(
         Kind.READ, // it writes no entry
-        node -> node.body(node.expect(204, request(node, "retry", reader, stream, from))));
+        node -> node.body(node.expect(204, request(node, "retry", reader, stream, from, false))));
   }
 
   /**
    * Moves the reader past the next append, or past all that are gone.
    *
    * @throws ProblemException with status 412 if the position is no longer {@code from}; 409 if it
-   *     is the end
+   *     is the end, or if a page has failed and the next append has not failed alone yet
    * @throws LostAnswerException if the outcome is unknown; the same call skips nothing more
    */
   public Answer<Skipped> skip(String reader, String stream, String from) throws ClientException {
+    return skip(reader, stream, from, false);
+  }
+
+  /** Like {@link #skip}, also while the master cannot tell which append fails. */
+  public Answer<Skipped> forceSkip(String reader, String stream, String from)
+      throws ClientException {
+    return skip(reader, stream, from, true);
+  }
+
+  private Answer<Skipped> skip(String reader, String stream, String from, boolean isForced)
+      throws ClientException {
     return retries.send(
         Kind.REPEATABLE_WRITE,
         node -> {
           HttpResponse<InputStream> response =
-              node.send(request(node, "skip", reader, stream, from), NamedStream.TIMEOUT);
+              node.send(request(node, "skip", reader, stream, from, isForced), NamedStream.TIMEOUT);
           if (response.statusCode() != 200) {
             throw node.errorFrom(response);
           }
@@ -93,7 +104,7 @@ public final class Pools {
   }
 
   private static HttpRequest.Builder request(
-      Transport node, String action, String reader, String stream, String from) {
+      Transport node, String action, String reader, String stream, String from, boolean isForced) {
     return Lease.request(
         node,
         reader,
@@ -101,6 +112,9 @@ public final class Pools {
         out -> {
           out.writeStringField("action", action);
           out.writeStringField("from", from);
+          if (isForced) {
+            out.writeBooleanField("force", true);
+          }
         });
   }
 }

@@ -104,6 +104,11 @@ public final class PoolCommand extends ReplogCommand {
                 + " command is then safe to repeat.")
     private @Nullable String from;
 
+    @Option(
+        names = "--force",
+        description = "Skip also while the master cannot tell which append fails.")
+    private boolean force;
+
     @Override
     void run(ReplogClient client) throws ClientException {
       try {
@@ -114,13 +119,12 @@ public final class PoolCommand extends ReplogCommand {
       String stored = client.stream(name).position(reader); // also says if there is no stream
       String position = from == null ? stored : from;
       var warning = Readers.warningIfUnknown(client, reader, name);
-      boolean mayBeGood =
-          client.pools().show(reader, prefixFor(name)).value().behind().stream()
-              .anyMatch(
-                  one -> one.name().equals(name) && one.error() != null && !one.failedAlone());
       Answer<Pools.Skipped> skipped;
       try {
-        skipped = client.pools().skip(reader, name, position);
+        skipped =
+            force
+                ? client.pools().forceSkip(reader, name, position)
+                : client.pools().skip(reader, name, position);
       } catch (ClientException e) {
         if (!e.isOutcomeUnknown()) {
           throw e;
@@ -129,16 +133,14 @@ public final class PoolCommand extends ReplogCommand {
             "%s\n  the append may be skipped; this skips nothing more: %s"
                 .formatted(
                     Failure.text(e),
-                    Readers.command("pool skip", reader, name, "--from=" + position)));
+                    Readers.command(
+                        force ? "pool skip --force" : "pool skip",
+                        reader,
+                        name,
+                        "--from=" + position)));
       }
       print(skipped.json(), () -> printText(position, skipped.value()));
       warning.ifPresent(escapingErr()::println);
-      if (mayBeGood) {
-        err()
-            .println(
-                "replog: warning: the skipped append may be a good one: it has not failed alone,"
-                    + " and a page can have several appends");
-      }
     }
 
     private void printText(String position, Pools.Skipped skipped) {

@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /** The body of {@code POST /v1/leases/READER/NAME}. */
 final class LeaseBody {
@@ -27,11 +27,11 @@ final class LeaseBody {
   /**
    * Returns the action.
    *
-   * @param skip makes the action for the offset of a skip
+   * @param skip makes the action for the offset of a skip, and whether it is forced
    * @throws ProblemException 400, if the body is not valid
    */
-  static LeaseAction parse(byte[] bytes, Function<Offset, LeaseAction> skip) {
-    List<String> allowed = List.of("action", "lease", "error", "pauseMs", "from");
+  static LeaseAction parse(byte[] bytes, BiFunction<Offset, Boolean, LeaseAction> skip) {
+    List<String> allowed = List.of("action", "lease", "error", "pauseMs", "from", "force");
     LeaseBody body = new LeaseBody(StrictJsonReader.members(bytes, allowed, LeaseBody::value));
     String name = body.take("action", String.class, "one of " + ACTIONS);
     LeaseAction action =
@@ -40,7 +40,10 @@ final class LeaseBody {
           case "release" -> new LeaseAction.Release(body.take("lease", String.class, LEASE));
           case "fail" -> body.fail();
           case "retry" -> new LeaseAction.Retry(body.take("from", Offset.class, FROM));
-          case "skip" -> skip.apply(body.take("from", Offset.class, FROM));
+          case "skip" ->
+              skip.apply(
+                  body.take("from", Offset.class, FROM),
+                  Boolean.TRUE.equals(body.members.remove("force")));
           default -> throw ProblemException.invalid("\"action\" must be " + ACTIONS);
         };
     for (String member : allowed) {
@@ -52,13 +55,14 @@ final class LeaseBody {
   }
 
   private static Object value(String member, StrictJsonReader json) throws IOException {
-    if (json.token().isStructStart()) {
+    if (json.token().isStructStart() && !member.equals("force")) {
       throw json.invalidValue("must be " + (member.equals("pauseMs") ? "a number" : "a string"));
     }
     return switch (member) {
       case "error" -> json.anyText(); // a client may have cut it within a character
       case "pauseMs" -> Duration.ofMillis(json.wholeNumber(0, Claim.MAX_MILLIS));
       case "from" -> offset(json);
+      case "force" -> json.bool();
       default -> json.keyword();
     };
   }

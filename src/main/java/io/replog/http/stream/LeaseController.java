@@ -23,7 +23,7 @@ import io.replog.node.claim.LeaseAction;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Function;
+import java.util.function.BiFunction;
 
 /** Serves {@code POST /v1/leases/READER/NAME}: renew, release, fail, retry and skip. */
 @Controller
@@ -52,8 +52,8 @@ final class LeaseController {
     }
     ClaimPage page = new ClaimPage(reads, client, 1);
     String token = client.caller().token();
-    Function<Offset, LeaseAction> skip =
-        from -> new LeaseAction.Skip(from, page, token, reads.readers());
+    BiFunction<Offset, Boolean, LeaseAction> skip =
+        (from, isForced) -> new LeaseAction.Skip(from, isForced, page, token, reads.readers());
     return page.closeAfter(
         bodies
             .json(request, body -> LeaseBody.parse(body, skip))

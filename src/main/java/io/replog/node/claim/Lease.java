@@ -39,6 +39,9 @@ final class Lease {
   /** Null until a worker has the page. */
   @Nullable LeaseId id;
 
+  /** Whether this master has limited the page to one append. A cap on bytes can hide its start. */
+  boolean isSingle;
+
   /** The failed attempts at this position. */
   int failures;
 
@@ -54,7 +57,7 @@ final class Lease {
   /** Whether the last page has shown that the data at the position is gone. */
   boolean isGone;
 
-  /** The number of appends up to the end of the last page that a worker has failed. */
+  /** The number of appends up to the end of the last page that has failed or run out. */
   long isolatedUntil;
 
   Lease(String reader, StreamRow row, long nowNanos) {
@@ -69,6 +72,11 @@ final class Lease {
   /** Returns whether the page may have only one append, because any of them may be the bad one. */
   boolean isIsolated() {
     return from < isolatedUntil;
+  }
+
+  /** Returns whether a page has failed, and the next append may be a good one. */
+  boolean isCauseUnknown() {
+    return (failures > 0 || isIsolated()) && !hasFailedAlone;
   }
 
   boolean isFailing() {

@@ -15,8 +15,8 @@ public sealed interface LeaseAction {
   record Release(String lease) implements LeaseAction {}
 
   /**
-   * Counts an attempt, and frees the stream after a pause. Its pages then have one append each,
-   * until the position has passed the failed page.
+   * Counts an attempt, and frees the stream after a pause. As after a lease that has run out, its
+   * pages then have one append each, until the position has passed the failed page.
    *
    * @param error users' text, which must reach no log line and no metric
    * @param pause null for one that doubles with each attempt
@@ -29,10 +29,16 @@ public sealed interface LeaseAction {
   /**
    * Stores the position after the next append, if the position is still {@code from}.
    *
+   * @param isForced whether to skip also while the master cannot tell which append fails
    * @param token name of the client's token, null if clients need none
    * @param readers reads the log to check the new position
    */
-  record Skip(Offset from, Claim.Pages pages, @Nullable String token, ReadExecutor readers)
+  record Skip(
+      Offset from,
+      boolean isForced,
+      Claim.Pages pages,
+      @Nullable String token,
+      ReadExecutor readers)
       implements LeaseAction {}
 
   /** The end of an action. */

@@ -22,6 +22,11 @@ record LeaseActions(Node node, NodeLoop loop, Leases leases, ClaimLimits limits)
   /** How long a skip waits for a majority. */
   private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
 
+  private static final String CAUSE_UNKNOWN =
+      "the master cannot tell yet which append fails, so the next one may be good. It now hands out"
+          + " one append at a time: let the workers run until one has failed alone. To skip the"
+          + " next append anyway, add --force to the command, or \"force\":true to the body";
+
   void run(String reader, String name, LeaseAction action, Consumer<Outcome> onOutcome) {
     switch (action) {
       case LeaseAction.Renew(String id) ->
@@ -93,6 +98,8 @@ record LeaseActions(Node node, NodeLoop loop, Leases leases, ClaimLimits limits)
       onOutcome.accept(conflict("the reader is at the stream's end, and has nothing to skip"));
       return;
     }
+    Lease lease = leases.find(reader, row.name());
+    boolean mayBeGood = !skip.isForced() && lease != null && lease.isCauseUnknown();
     var _ =
         skip.pages()
             .read(row.forReads(), position, true)
@@ -100,10 +107,12 @@ record LeaseActions(Node node, NodeLoop loop, Leases leases, ClaimLimits limits)
                 (page, failure) ->
                     loop.execute(
                         () -> {
-                          if (failure == null) {
-                            store(reader, row.name(), page.next(), skip, onOutcome);
-                          } else {
+                          if (failure != null) {
                             onOutcome.accept(new Claim.Unreadable(failure));
+                          } else if (mayBeGood && !page.isGone() && page.next() != null) {
+                            onOutcome.accept(conflict(CAUSE_UNKNOWN));
+                          } else {
+                            store(reader, row.name(), page.next(), skip, onOutcome);
                           }
                         }));
   }

@@ -117,6 +117,7 @@ final class Leases {
   LeaseId start(Lease lease, long epoch, Claim.Extent page, Duration length) {
     Offset next = page.next();
     lease.isGone = page.isGone();
+    lease.isSingle = lease.isIsolated();
     LeaseId id =
         new LeaseId(
             epoch,
@@ -166,7 +167,6 @@ final class Leases {
   }
 
   void fail(Lease lease, String error, @Nullable Duration pause) {
-    lease.isolatedUntil = Math.max(lease.isolatedUntil, requireNonNull(lease.id).to());
     long doubled = FIRST_PAUSE.toMillis() << Math.min(lease.failures, 20);
     countFailure(lease, error);
     end(
@@ -220,8 +220,10 @@ final class Leases {
   }
 
   private void countFailure(Lease lease, String error) {
+    long to = requireNonNull(lease.id).to();
     lease.failures++;
-    lease.hasFailedAlone = requireNonNull(lease.id).to() == lease.pageFrom + 1;
+    lease.hasFailedAlone = lease.isSingle || to == lease.pageFrom + 1;
+    lease.isolatedUntil = Math.max(lease.isolatedUntil, to);
     setError(lease, cut(error, errorChars < MAX_ERROR_CHARS ? ERROR_BYTES : ERROR_BYTES / 10));
   }
 

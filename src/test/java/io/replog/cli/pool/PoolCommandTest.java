@@ -93,7 +93,6 @@ class PoolCommandTest {
   @Test
   void aSkipWithALostResponseNamesTheCommandThatIsSafeToRepeat() {
     hasPools(FAILING).answersTo("/v1/readers/r/o/7", 200, "text/plain", "-1");
-    node.answersTo("/v1/pools/r", 200, JSON, FAILING);
     node.answers(504, PROBLEM, "{}").answers(412, PROBLEM, "{}");
 
     assertThat(replog(1, "pool skip o/7 --reader r"))
@@ -115,12 +114,11 @@ class PoolCommandTest {
   }
 
   @Test
-  void aSkipWarnsUnlessTheFailedPageHadOneAppendAndNamesTheWayBack() {
-    assertThat(skip(9, "no item", false))
-        .contains("  42", "replog stream reset --reader=r --offset=-1 o/7", "may be a good one");
-    assertThat(skip(1, "no item", true)).doesNotContain("warning");
-    assertThat(skip(9, "the lease has ended without a result from its worker", true))
-        .doesNotContain("warning");
+  void aSkipIsForcedOnlyOnRequestAndNamesTheWayBack() {
+    assertThat(skip("")).contains("  42", "replog stream reset --reader=r --offset=-1 o/7");
+    assertThat(node.requests().getLast().body()).contains("skip").doesNotContain("force");
+    assertThat(skip(" --force")).contains("  42");
+    assertThat(node.requests().getLast().body()).contains("\"force\":true");
   }
 
   @Test
@@ -137,7 +135,7 @@ class PoolCommandTest {
     assertThat(node.requests())
         .map(StubNode.Request::line)
         .filteredOn(line -> line.startsWith("GET /v1/pools/r"))
-        .hasSize(2)
+        .hasSize(1)
         .allMatch(line -> line.endsWith("a"), "the master refuses a prefix with *");
   }
 
@@ -163,17 +161,11 @@ class PoolCommandTest {
         .containsSubsequence("answers again", "7");
   }
 
-  private String skip(int attempt, String error, boolean failedAlone) {
-    String view =
-        """
-        {"reader":"r","behind":[{"name":"o/7","lag":2,"attempt":%d,"error":"%s","failedAlone":%b}]}
-        """
-            .formatted(attempt, error, failedAlone);
+  private String skip(String options) {
     hasPools(FAILING)
         .answersTo("/v1/readers/r/o/7", 200, "text/plain", "-1")
-        .answersTo("/v1/pools/r", 200, JSON, view)
         .answers(200, JSON, SKIPPED);
-    return replog(0, "pool skip o/7 --reader r");
+    return replog(0, "pool skip o/7 --reader r" + options);
   }
 
   private StubNode hasPools(String pool) {

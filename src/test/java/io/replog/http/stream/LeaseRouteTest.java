@@ -98,6 +98,20 @@ class LeaseRouteTest {
   }
 
   @Test
+  void aSkipIsRefusedWhileAGoodAppendMayBeNextUnlessItIsForced() {
+    String book = streams.append("orders/7", "\"book\"");
+    streams.append("orders/7", "\"fatal\"");
+    act("fail", claim(), "");
+
+    Answer refused = at("skip", "-1");
+    assertThat(refused.problem()).isEqualTo("conflict");
+    assertThat(refused.body()).contains("cannot tell yet which append fails", "--force");
+    first().containsEntry("from", "-1");
+    assertThat(api.post(LEASE, "{\"action\":\"skip\",\"from\":\"-1\",\"force\":true}").json())
+        .contains(entry("messages", List.of("book")), entry("next", book));
+  }
+
+  @Test
   void aPositionThatACapHasPassedIsGoneAndASkipOrAResetGoesOnWithWhatRemains() {
     for (Caps caps : List.of(new Caps(2, 0, 0), new Caps(0, 2, 0))) {
       streams.delete("orders/7");
@@ -140,6 +154,8 @@ class LeaseRouteTest {
             entry("{'action':'fail','lease':'a','pauseMs':3600001}", "from 0 to 3600000"),
             entry("{'action':'fail','lease':'a','error':{}}", "must be a string"),
             entry("{'action':'fail','lease':'a','pause':1}", "unknown member"),
+            entry("{'action':'skip','from':'-1','force':'very'}", "true or false"),
+            entry("{'action':'retry','from':'-1','force':true}", "retry takes no"),
             entry("{'action':'skip'}", "the reader's position"),
             entry("{'action':'retry','from':'now'}", "an offset is -1 or"))
         .forEach(

@@ -153,7 +153,7 @@ class WorkersIT {
       }
       var pool = programs.worker("A pool of workers", "" + standby.url(), "");
 
-      eventually(() -> pool("shipper", "orders/").behind().getFirst().attempt() > 1);
+      eventually(() -> pool("shipper", "orders/").behind().getFirst().failedAlone());
       assertThat(replog(0, "pool show orders/ --reader shipper")).contains("the order has no item");
       assertThat(pool.lines()).containsExactly("shipping orders/7 book");
       assertThat(replog(0, "pool skip orders/7 --reader shipper")).contains("{\"item\":\"\"}");
@@ -359,6 +359,7 @@ class WorkersIT {
         .containsPattern("Work is stuck: pool has 1 stream behind.*ship/bad, attempt \\d+: no ");
     assertThat(replogAt(cluster.secondary(0), 0, "status")).contains("copies the log");
     assertThat(shipped().get("ship/bad")).containsExactly(1);
+    eventually(() -> pool("pool", "ship/").behind().getFirst().failedAlone());
 
     assertThat(replogAt(second, 0, "pool skip ship/bad --reader pool")).contains("\n  -1\n");
     eventually(() -> pool("pool", "ship/").appends() == 0);

@@ -16,7 +16,7 @@ import java.util.Set;
 /** Derives the leases of each master from its answers alone, and checks each further answer. */
 final class ClaimLeaseModel {
   /** A page that a worker has got. */
-  record Job(Reading key, long from, String id, Duration length, int attempt) {}
+  record Job(Reading key, long from, long to, String id, Duration length, int attempt) {}
 
   private record Place(Node master, long epoch, Reading key) {}
 
@@ -28,6 +28,7 @@ final class ClaimLeaseModel {
     int failures;
     boolean isRunning;
     boolean isRenewed;
+    boolean isReportedAsFailed;
 
     /** The earliest end of the lease, or of the pause after it. */
     long untilNanos;
@@ -42,6 +43,10 @@ final class ClaimLeaseModel {
       throw new Violation(
           last.isRunning && last.isRenewed ? "C7" : "C3",
           "%s leases %s during the lease or the pause of %s".formatted(master.id(), job, last.job));
+    }
+    if (last != null && (last.isRunning || last.isReportedAsFailed) && job.to() > job.from() + 1) {
+      throw new Violation(
+          "C9", "%s leases %s after the failure of %s".formatted(master.id(), job, last.job));
     }
     int failures = begin(master, job).failures;
     if (job.attempt() != failures + 1) {
@@ -73,6 +78,7 @@ final class ClaimLeaseModel {
     lease.isRunning = action instanceof LeaseAction.Renew;
     lease.untilNanos = now(master) + (lease.isRunning ? job.length().toNanos() : 0);
     if (action instanceof LeaseAction.Fail(_, _, Duration pause)) {
+      lease.isReportedAsFailed = true;
       Duration doubled = Duration.ofSeconds(Math.min(300, 1L << lease.failures++));
       lease.untilNanos += (pause == null ? doubled : pause).toNanos();
     }
@@ -95,6 +101,12 @@ final class ClaimLeaseModel {
     if (lease != null && !lease.isRunning) {
       lease.untilNanos = now(master);
     }
+  }
+
+  /** Returns whether a worker has failed the newest page, and that had several appends. */
+  boolean hasFailedWithOthers(SimNode master, Reading key) {
+    Newest lease = newest.get(new Place(master.node(), master.activeEpoch(), key));
+    return lease != null && lease.isReportedAsFailed && lease.job.to() > lease.job.from() + 1;
   }
 
   /** The position has changed in a node's table, or the stream is deleted. */
@@ -124,6 +136,7 @@ final class ClaimLeaseModel {
     lease.job = job;
     lease.isRunning = true;
     lease.isRenewed = false;
+    lease.isReportedAsFailed = false;
     lease.untilNanos = now(master) + job.length().toNanos();
     begun.add(new Begun(place(master, job), job.id()));
     return lease;

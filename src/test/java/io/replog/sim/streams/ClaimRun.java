@@ -213,15 +213,29 @@ public final class ClaimRun {
 
   private void skip(String reader, String name, Offset from) {
     SimNode master = anyMaster();
+    boolean isForced = from.n() % 2 == 1;
+    AtomicBoolean mayBeGood = new AtomicBoolean();
     Claim.Pages pages =
         (row, position, isSingle) -> {
-          checks.handled(new Reading(reader, name, row.id()), from, from.n() + 1);
+          Reading key = new Reading(reader, name, row.id());
+          checks.handled(key, from, from.n() + 1);
+          mayBeGood.set(leases.hasFailedWithOthers(master, key));
           return new Page(master).read(row, position, isSingle);
         };
     if (master.up()) {
-      var skip = new LeaseAction.Skip(from, pages, null, task -> later(5, task));
+      var skip = new LeaseAction.Skip(from, isForced, pages, null, task -> later(5, task));
       claims(master)
-          .act(reader, name, skip, outcome -> met.add(outcome.getClass().getSimpleName()));
+          .act(
+              reader,
+              name,
+              skip,
+              outcome -> {
+                met.add(outcome.getClass().getSimpleName());
+                if (outcome instanceof LeaseAction.Skipped && mayBeGood.get() && !isForced) {
+                  throw new Violation(
+                      "C9", "a skip has passed an append of " + name + " that may be good");
+                }
+              });
     }
   }
 
@@ -278,7 +292,7 @@ public final class ClaimRun {
             Reading key = new Reading(reader, page.row.name(), page.row.id());
             checks.leased(
                 master, claim, key, page.from, key.name().equals(RESET) ? Map.of() : before);
-            Job job = new Job(key, page.from.n(), id, claim.lease(), attempt);
+            Job job = new Job(key, page.from.n(), page.next.n(), id, claim.lease(), attempt);
             leases.leased(master, job);
             met.addAll(List.of(master.id(), key.name(), "attempt " + attempt));
             handle(job, page);

@@ -111,16 +111,43 @@ class ClaimsTest {
     assertThat(answers).endsWith("2 o/b");
   }
 
-  /** {@code replog pool skip} knows this error, and warns that the page was not isolated. */
   @Test
-  void anExpiredLeaseIsAFailureWithAFixedError() {
+  void anAppendThatKillsEachWorkerIsFoundAndOnlyThatOneIsSkipped() {
     begin(ClaimLimits.DEFAULT);
     create("o/a");
-    Claim.Pages pages = (row, _, _) -> completedFuture(new Claim.Extent(row.end(), false));
-    var _ = claims.claim(new Claim("reader", "o/", Duration.ofSeconds(1), pages), _ -> {});
+    List<Offset> ends = new ArrayList<>(List.of(master.node().streams().row("o/a").end()));
+    for (String item : List.of("fatal", "lamp")) {
+      write(new StreamWrite.Append("o/a", false, item, false, null, null, null));
+      ends.add(master.node().streams().row("o/a").end());
+    }
+    List<Long> sizes = new ArrayList<>();
+    Claim.Pages pages =
+        (row, from, isSingle) -> {
+          Offset next = isSingle ? ends.get((int) from.n()) : row.end();
+          return completedFuture(new Claim.Extent(next, false));
+        };
+    Claim.Pages ofWorker =
+        (row, from, isSingle) ->
+            pages
+                .read(row, from, isSingle)
+                .whenComplete((page, _) -> sizes.add(page.next().n() - from.n()));
+    Claim claim = new Claim("reader", "o/", Duration.ofSeconds(1), ofWorker);
+
+    var _ = claims.claim(claim, _ -> {});
     scenario.pass(Duration.ofSeconds(2));
-    assertThat(view("o/").behind().getFirst().error())
-        .isEqualTo("the lease has ended without a result from its worker");
+    assertThat(view("o/").behind().getFirst().error()).startsWith("the lease has ended");
+    assertThat(skip(Offset.BEGINNING, pages)).asString().contains("cannot tell yet");
+
+    var _ = claims.claim(claim, _ -> {});
+    scenario.pass(Duration.ofMillis(100));
+    var finish = new StreamRequest.StoreReader("reader", ends.getFirst(), null);
+    write(new StreamRequest("o/a", finish, null, null));
+    assertThat(skip(ends.getFirst(), pages)).asString().contains("cannot tell yet");
+
+    var _ = claims.claim(claim, _ -> {});
+    scenario.pass(Duration.ofSeconds(2));
+    assertThat(sizes).containsExactly(3L, 1L, 1L);
+    assertThat(skip(ends.getFirst(), pages)).isEqualTo(new LeaseAction.Skipped(ends.get(1)));
   }
 
   /** Workers begin with the lowest names, so the old work of such a sample would end first. */
@@ -205,6 +232,11 @@ class ClaimsTest {
   private void act(String name, LeaseAction action) {
     LeaseAction.Outcome outcome = scenario.answer(done -> claims.act("reader", name, action, done));
     assertThat(outcome).isEqualTo(new LeaseAction.Done());
+  }
+
+  private LeaseAction.Outcome skip(Offset from, Claim.Pages pages) {
+    var skip = new LeaseAction.Skip(from, false, pages, null, Runnable::run);
+    return scenario.answer(done -> claims.act("reader", "o/a", skip, done));
   }
 
   private PoolView.Details view(String prefix) {

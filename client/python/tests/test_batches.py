@@ -4,12 +4,14 @@ import asyncio
 import gc
 import json
 import random
+import signal
 import subprocess
 import sys
 import threading
 import tracemalloc
 from contextlib import suppress
 from itertools import count
+from unittest import mock
 
 from support import TOKEN, URL, WAIT, Exchange, OnLoop, Reply, Test, background, first_then_node, wait_for
 
@@ -57,6 +59,14 @@ class Blocking(Held):
         binary.close()
         self.node.create(self.name, "text/plain", ttl=600)  # fails with other settings
         self.assertEqual([self.node.read(self.name + end).data for end in ("", "/bytes")], ["žab".encode(), b"ab"])
+
+    def test_a_producer_without_values_leaves_a_stream_with_its_settings_or_the_one_that_exists(self):
+        client = self.client()
+        self.producer(client, create={"content_type": "text/plain", "ttl": 600}).close()
+        self.node.create(self.name, "text/plain", ttl=600)  # fails with other settings
+        self.producer(client, create=True).close()
+        refused = self.producer(client, self.name + "/capped", create={"max_appends": 0})
+        self.assertEqual(self.raised(replog.ReplogError, refused.close).status, 400)
 
     def test_a_refused_value_does_not_stop_the_producer(self):
         producer = self.producer(self.client(), create=True)
@@ -136,6 +146,7 @@ class Blocking(Held):
         closing.result(WAIT)
         self.assertEqual(self.values(), list(range(40)))
         self.node.delete(self.name)
+        producer = self.producer(client, create=True)
         for number in range(40):
             producer.send(number)
         client.delete(self.name)
@@ -166,8 +177,8 @@ class Blocking(Held):
             for _ in range(10):
                 self.assertRaises(replog.ReplogError, client.close)
 
-    def test_closing_the_client_with_unsent_values_raises(self):
-        client = self.client((relay := self.held_relay()).url)
+    def test_closing_the_client_raises_if_values_remain_after_its_patience(self):
+        client = self.client((relay := self.held_relay()).url, patience=0.1)
         (producer := self.producer(client)).send(1)
         wait_for(lambda: relay.requests)
         self.assertEqual(self.raised(replog.OutcomeUnknownError, client.close).stored, 0)
@@ -200,7 +211,8 @@ class Blocks(Held):
             self.assertEqual([number for one, number, _ in values if one == who], list(range(500)))
 
     def test_the_end_of_the_client_does_not_replace_another_error(self):
-        with self.assertRaises(ZeroDivisionError), replog.Client(self.held_relay().url, token=TOKEN) as client:
+        client = replog.Client(self.held_relay().url, token=TOKEN, patience=0.1)
+        with self.assertRaises(ZeroDivisionError), client:
             client.producer(self.name).send(1)
             raise ZeroDivisionError
         self.await_warning("the first 0 of 1 values")
@@ -252,26 +264,122 @@ class Blocks(Held):
 
         asyncio.run(run())
 
-    def test_the_end_of_the_event_loop_is_a_failure(self):
+    def test_the_end_of_the_event_loop_is_a_failure_if_its_flush_takes_too_long(self):
         producer = replog.AsyncClient(self.held_relay().url, token=TOKEN).producer(self.name)
-        asyncio.run(producer.send(1))
-        self.await_warning("its event loop has ended")
+        with mock.patch("replog._cluster.EXIT_SECONDS", 0.2):
+            asyncio.run(producer.send(1))
+        self.await_warning("the first 0 of 1 values")
         self.raised(replog.OutcomeUnknownError, asyncio.run, producer.flush())
+
+    def test_the_end_of_the_event_loop_repeats_the_batch_that_it_cancels_and_doubles_nothing(self):
+        async def run():
+            producer = replog.AsyncClient(relay.url, token=TOKEN).producer(self.name)
+            await producer.send(1)
+            await asyncio.to_thread(relay.silent.get, timeout=WAIT)
+            await producer.send(2)
+
+        self.fill(self.name)
+        relay = self.relay(first_then_node(lambda request: request.forward() and request.stay_silent()))
+        asyncio.run(run())
+        self.assertEqual((self.values(), self.warnings), ([1, 2], []))
+
+    def test_a_token_function_closes_the_client_without_a_wait_for_its_own_sender(self):
+        client = replog.Client(URL, token=lambda: client.close())
+        client.producer(self.name).send(1)
+        self.await_warning("the client is closed")
+
+
+# Python 3.12 refuses new threads when the main thread has ended.
+NO_THREADS_AT_EXIT = """
+import threading
+def start(thread, start=threading.Thread.start):
+    if not threading.main_thread().is_alive():
+        raise RuntimeError("can't create new thread at interpreter shutdown")
+    start(thread)
+threading.Thread.start = start
+"""
+HANDLER = """
+import logging
+class Handler(logging.Handler):
+    def emit(self, record):
+        producer.send(record.getMessage())
+    def close(self):
+        producer.send("closed")
+        producer.flush()
+logging.basicConfig(level=logging.DEBUG, handlers=[Handler()])
+"""
 
 
 class Programs(Held):
-    def run_program(self, url, source):
-        start = f"import replog\nproducer = replog.Client({url!r}, token={TOKEN!r}).producer({self.name!r})\n"
-        return subprocess.run(
-            [sys.executable, "-W", "ignore", "-c", start + source], capture_output=True, text=True, timeout=WAIT
-        )
+    def command(self, url, source, first=""):
+        start = f"client = replog.Client({url!r}, token={TOKEN!r})\nproducer = client.producer({self.name!r})\n"
+        return [sys.executable, "-W", "ignore", "-c", f"{first}\nimport replog\n{start}{source}"]
 
-    def test_a_program_that_exits_with_values_gets_a_warning(self):
-        url = self.held_relay().url
+    def run_program(self, *parts):
+        return subprocess.run(self.command(*parts), capture_output=True, text=True, timeout=WAIT)
+
+    def assert_stores(self, values, source, first=""):
+        self.node.delete(self.name)
+        self.fill(self.name)
+        run = self.run_program(URL, source, first)
+        self.assertEqual((run.returncode, run.stderr, self.values()), (0, "", values))
+
+    def test_a_child_of_multiprocessing_flushes_at_its_end(self):
         child = "import multiprocessing as m\nm.get_context('fork').Process(target=producer.send, args=[1]).start()"
-        for source in "producer.send(1)", child:
-            self.assertRegex(self.run_program(url, source).stderr, r"\A[^\n]*has ended before[^\n]*0 of 1[^\n]*\n\Z")
-        self.assertEqual(self.run_program(URL, "producer.send(1); producer.flush()").stderr, "")
+        self.assert_stores([1], child)
+
+    def test_a_logging_handler_stores_all_lines_and_none_about_its_own_requests(self):
+        source = HANDLER + "for number in range(100): logging.info('%s', number)"
+        for first in "", NO_THREADS_AT_EXIT:
+            self.assert_stores([*map(str, range(100)), "closed"], source, first)
+
+    def test_a_logging_handler_that_waits_for_its_producer_outlasts_an_outage(self):
+        self.fill(self.name)
+        relay = self.relay(first_then_node(*[lambda _: Reply(429, {"Retry-After": "0.6"})] * 3))
+        source = HANDLER + "Handler.emit = lambda _, record: (producer.send(record.getMessage()), producer.flush())\n"
+        self.assertEqual(self.run_program(relay.url, source + "logging.info('first')").returncode, 0)
+        self.assertEqual(self.values()[0], "first")
+
+    def test_hooks_before_and_after_the_librarys_need_no_flush(self):
+        after = "import atexit\natexit.register(lambda: [producer.send(['x' * 100_000, n][n > 49]) for n in range(52)])"
+        source = "atexit.register(producer.send, 'before')"
+        for first in after, after + NO_THREADS_AT_EXIT:
+            self.assert_stores(["before", *["x" * 100_000] * 50, 50, 51], source, first)
+
+    def test_an_exit_that_cannot_flush_in_time_prints_the_loss(self):
+        source = "replog._exit._seconds_left = 0.2\nproducer.send(1)"
+        printed = self.run_program(self.held_relay().url, source).stderr
+        self.assertRegex(printed, r"\A[^\n]*the program has ended[^\n]*0 of 1[^\n]*\n\Z")
+
+    def test_an_event_loop_that_stands_still_at_the_exit_prints_the_loss_at_once(self):
+        source = f"""
+import asyncio
+replog._exit._seconds_left = 3600
+producer = replog.AsyncClient({self.held_relay().url!r}).producer({self.name!r})
+asyncio.new_event_loop().run_until_complete(producer.send(1))"""
+        self.assertRegex(self.run_program(URL, source).stderr, "the program has ended.*0 of 1")
+
+    def test_an_interrupt_ends_the_wait_of_close_and_of_the_exit(self):
+        relay = self.held_relay()
+        start = "import atexit, signal\nsignal.signal(signal.SIGINT, signal.default_int_handler)\n"
+        start += "replog._exit._seconds_left = 3600\nproducer.send(1)\n"
+        for source in "print(flush=True)\nclient.close()", "atexit.register(print, flush=True)":
+            command, pipe = self.command(relay.url, start + source), subprocess.PIPE
+            with subprocess.Popen(command, text=True, stdout=pipe, stderr=pipe) as program:
+                self.addCleanup(program.kill)
+                program.stdout.readline()
+                with suppress(subprocess.TimeoutExpired):
+                    program.wait(1)
+                self.assertIsNone(program.returncode)
+                program.send_signal(signal.SIGINT)
+                self.assertIn("the first 0 of 1 values", program.communicate(timeout=WAIT)[1])
+
+    def test_a_signal_handler_closes_the_client_without_a_wait(self):
+        url = self.held_relay().url
+        for handler in "lambda number, frame: client.close()", "lambda *_: client.close()":
+            source = f"import signal\nsignal.signal(15, {handler})\nproducer.send(1)\nsignal.raise_signal(15)"
+            run = self.run_program(url, source)
+            self.assertEqual((run.returncode, "the first 0 of 1 values" in run.stderr), (1, True))
 
     def test_a_forked_child_sends_only_its_own_values(self):
         def answer(request):

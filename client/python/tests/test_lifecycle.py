@@ -4,7 +4,7 @@ import asyncio
 from unittest import mock
 
 import httpx
-from support import TOKEN, URL, WAIT, Test, background
+from support import TOKEN, URL, WAIT, Test, ask_node, background
 
 import replog
 from replog._cluster import Request
@@ -41,6 +41,23 @@ class Blocking(Test):
         self.raised(replog.ClientClosedError, client.append, self.name, 2)
         self.raised(replog.ClientClosedError, client.append_message, "a")
         self.assertEqual((self.values(), self.node.read(self.name).closed), ([1], False))
+
+    def test_a_handler_with_yield_finishes_no_job(self):
+        def generator(job):
+            yield job
+
+        async def async_generator(job):
+            yield job
+
+        self.fill(self.name, 1)
+        for handler in generator, async_generator:
+            self.assertIn("yield", str(self.raised(TypeError, self.client().work, "r", self.name, handler)))
+            self.warnings.clear()
+            worker = background((client := self.client()).work, "r", self.name, lambda job, call=handler: call(job))
+            self.await_warning("TypeError: the handler is a generator")
+            client.drain()
+            worker.result(WAIT)
+        self.assertEqual(ask_node("GET", f"/v1/readers/r/{self.name}").body.strip(), b"-1")
 
     def test_a_wrapped_exit_fails_only_its_job(self):
         def handler(_):

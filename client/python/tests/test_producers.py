@@ -82,9 +82,23 @@ class Blocking(Test):
         self.fill(self.name)
         first.append(self.name, 1)
         second.append(self.name, 2)
-        self.assertEqual(self.raised(replog.ReplogError, first.append, self.name, "fenced").status, 403)
-        first.append(self.name, 3)
-        self.assertEqual((self.values(), len(set(ids_of(relay)))), ([1, 2, 3], 1))
+        first.append(self.name, 3)  # is fenced, and takes a new id
+        second.append(self.name, 4)
+        first.append(self.name + "/other", 5, create=True)
+        shared, own = dict.fromkeys(ids_of(relay))
+        self.assertEqual(ids_of(relay), [shared, shared, shared, own, shared, shared, shared])
+        self.assertEqual(self.values(), [1, 2, 3, 4])
+
+    def test_a_copy_whose_number_is_taken_says_so_and_goes_on_with_a_new_id(self):
+        clients = first, second = self.client(), self.client()
+        first.append(self.name, 1, create=True)
+        original, other = ((one.target if self.is_async else one)._cluster.transport.producers for one in clients)
+        vars(other).update(copy.deepcopy({name: part for name, part in vars(original).items() if name != "_lock"}))
+        first.append(self.name, 2)
+        self.assertIn("snapshot", str(self.raised(replog.OutcomeUnknownError, second.append, self.name, "dropped")))
+        for number, client in enumerate([second, first, second, first]):
+            client.append(self.name, number + 3)
+        self.assertEqual(self.values(), [1, 2, 3, 4, 5, 6])
 
     def test_a_forgotten_producer_goes_on_with_its_id(self):
         relay = self.relay(Exchange.forward)

@@ -32,11 +32,12 @@ class Blocking(Test):
         client.append_all(self.name, (number for number in (1, 2)))
         self.assertEqual(self.values(), [{"1": "a", "null": [2**70, "👋"]}, 1, 2])
 
-    def test_append_all_takes_any_iterable(self):
-        client = self.client()
-        for values in "ab", b"ab", {"key": 1}:
-            client.append_all(self.name, values, create=True)
-        self.assertEqual(self.values(), ["a", "b", 97, 98, "key"])
+    def test_append_all_refuses_one_value_that_is_iterable(self):
+        self.fill(self.name)
+        for value in "ab", b"ab", bytearray(b"ab"), {"item": "book"}:
+            self.assertIn("use append", str(self.raised(TypeError, self.client().append_all, self.name, value)))
+        self.client().append_all(self.name, {"item": "book"}.values())
+        self.assertEqual(self.values(), ["book"])
 
     def test_false_means_no_key(self):
         client = self.client()

@@ -1,10 +1,11 @@
 // Appends to streams exactly once, and in the order of the calls.
 import type { Call, Cluster } from "./cluster.js";
+import { Continuity } from "./continuity.js";
 import { type StreamSettings, createStream, requireType, settingsOf } from "./creation.js";
 import { OutcomeUnknownError, ReplogError, StreamClosedError, hasStatus, isRefusal, named } from "./errors.js";
 import type { CallOptions } from "./options.js";
 import type { Answer } from "./outcomes.js";
-import { offsetOf, pathOf, poll } from "./pages.js";
+import { NOW, offsetOf, pathOf, poll } from "./pages.js";
 import { Producer } from "./producer.js";
 import { Queue } from "./queue.js";
 import { type Content, idOfKey } from "./values.js";
@@ -40,6 +41,16 @@ interface Stored {
   isDuplicate: boolean;
 }
 
+interface Sending {
+  at?: string;
+  keyId?: string;
+  /** With these, the append creates an absent stream. */
+  settings?: StreamSettings;
+  /** Of a producer. */
+  continuity?: Continuity;
+}
+
+const FENCED = "urn:replog:problem:producer-fenced";
 const MAX_ID_BYTES = 200;
 const MAX_UNSEEN_FAILURES = 1000;
 const SWEEP_MS = 1000;
@@ -65,7 +76,11 @@ export class Appends {
   }
 
   /** Like {@link inTurn}, but later values of a producer may still join an earlier batch. The write gets the rules for its requests. */
-  async inQueue<T>(name: string, signal: AbortSignal | undefined, write: (call: Call) => Promise<T>, onPassed?: () => void): Promise<T> {
+  inQueue<T>(name: string, signal: AbortSignal | undefined, write: (call: Call) => Promise<T>, onPassed?: () => void): Promise<T> {
+    return this.#cluster.limit(name, signal, (limited) => this.#inQueue(name, limited, write, onPassed));
+  }
+
+  async #inQueue<T>(name: string, signal: AbortSignal | undefined, write: (call: Call) => Promise<T>, onPassed?: () => void): Promise<T> {
     signal?.throwIfAborted();
     if (isWorkerd) this.#sweep();
     const queue = this.#queues.get(name) ?? new Queue(1);
@@ -126,46 +141,77 @@ export class Appends {
         throw new ReplogError(named(name, text), error.problem, name);
       });
       // A duplicate gets the stream's end. A caller that went on from there would overlook the appends of others.
-      if (at && isDuplicate) return keyId ? at : this.#offsetAfterAppend(name, at, signal);
+      if (at && isDuplicate) return keyId ? at : this.#offsetAfterAppend(name, at, call.signal);
       return offset;
     });
   }
 
-  /** Appends once. Call it only in the turn of the stream. With `settings`, it creates an absent stream. */
-  async send(name: string, { body, type }: Content, { at, keyId, settings }: { at?: string; keyId?: string; settings?: StreamSettings }, call: Call): Promise<Stored> {
+  continuityOf(name: string): Continuity {
+    return new Continuity(this.#cluster, name);
+  }
+
+  /** Appends once. Call it only in the turn of the stream. */
+  async send(name: string, { body, type }: Content, { at, keyId, settings, continuity }: Sending, call: Call): Promise<Stored> {
     const path = `/v1/stream/${pathOf(name)}`;
     let numbers = keyId ? { id: keyId, epoch: 0, number: 0 } : this.#producer.take(name);
     let wasSeen = this.#cluster.seen.has(name);
     const beforeForgetting = () => (wasSeen ||= this.#cluster.seen.has(name));
-    let conflict: ReplogError | undefined;
+    let expected: string | null = null;
+    const onRefusal = (headers: Headers) => (expected = headers.get("Producer-Expected-Seq"));
+    // only then does a repetition or a fence show that somebody else has this id
+    const isSentOnce = () => !keyId && !call.doubt?.elapsedMs && !call.doubt?.mayBeResent;
+    let [conflict, hasNewId] = [undefined as ReplogError | undefined, false];
+    let stored: Stored;
     for (let isInDoubt = false; ; call = { ...call, turn: call.turn && { ...call.turn, outage: undefined } }) {
+      if (continuity) await continuity.beforeAppend(numbers, call);
       const { id, epoch, number } = numbers;
       const headers = { "Content-Type": type, "If-Match": at, "Producer-Id": id, "Producer-Epoch": `${epoch}`, "Producer-Seq": `${number}` };
       try {
-        const stored = await this.#cluster.send("POST", path, { ...call, headers, body, isInDoubt, beforeForgetting }, storedOf);
-        if (!keyId) this.#producer.noteStored(name, numbers);
-        return stored;
+        stored = await this.#cluster.send("POST", path, { ...call, headers, body, isInDoubt, beforeForgetting, onRefusal }, storedOf);
+        break;
       } catch (error) {
         isInDoubt = error instanceof OutcomeUnknownError;
         // If the stream has existed, a lost attempt may be stored in it, and a consumer may have read it before the deletion.
         if (settings && isRefusal(error, 404) && !(isInDoubt && wasSeen)) {
-          const creation = { ...call, turn: undefined, isWrite: false, isInDoubt };
-          conflict = await this.#createIfAbsent(name, { ...settings, contentType: settings.contentType ?? type }, creation);
+          conflict = await this.#createIfAbsent(name, { ...settings, contentType: settings.contentType ?? type }, { ...call, isInDoubt });
           settings = undefined;
         } else if (conflict && !isInDoubt && isRefusal(error, 404)) {
           throw conflict;
+        } else if (isRefusal(error, 403) && error.problem.type === FENCED && isSentOnce() && !hasNewId) {
+          hasNewId = true;
+          this.#producer.takeNewId(name);
+          numbers = this.#producer.beginEpoch(name);
         } else if (isInDoubt || number === 0 || error instanceof StreamClosedError || !isRefusal(error, 400, 409)) {
           throw error;
+        } else {
+          continuity?.noteRefusal(numbers, expected);
         }
-        if (number > 0) numbers = this.#producer.beginEpoch(); // the stream is new, or may have forgotten the number; any other refusal comes again
+        if (numbers.number > 0) numbers = this.#producer.beginEpoch(name); // the stream is new, or may have forgotten the number; any other refusal comes again
       }
     }
+    if (stored.isDuplicate && isSentOnce()) {
+      this.#producer.takeNewId(name);
+      const causes = "Either a proxy has sent the request twice, or a copy of this process from the same snapshot has used the number";
+      throw new OutcomeUnknownError(named(name, `the outcome is unknown: the stream has had this append's number before. ${causes}`), undefined, name);
+    }
+    if (!keyId) this.#producer.noteStored(name, numbers);
+    if (continuity) await continuity.afterAppend(numbers, stored.offset, call);
+    return stored;
+  }
+
+  /** Creates a stream for a producer without values. As for an append, a stream with other settings will do. */
+  async ensure(name: string, settings: StreamSettings, call: Call): Promise<void> {
+    const conflict = await this.#createIfAbsent(name, settings, call);
+    if (!conflict) return;
+    await this.#cluster.send("GET", `/v1/stream/${pathOf(name)}`, { query: { offset: NOW }, stream: name, lane: "writes", signal: call.signal }, offsetOf).catch((error: unknown) => {
+      throw isRefusal(error, 404) ? conflict : error;
+    });
   }
 
   /** Returns a conflict: somebody else was first with other settings, or the cluster refuses these. */
   async #createIfAbsent(name: string, settings: StreamSettings, call: Call): Promise<ReplogError | undefined> {
     try {
-      await createStream(this.#cluster, name, settings, call);
+      await createStream(this.#cluster, name, settings, { ...call, turn: undefined, isWrite: false });
       return undefined;
     } catch (error) {
       if (!isRefusal(error, 409)) throw error;

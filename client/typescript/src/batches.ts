@@ -1,15 +1,18 @@
 // The producer, which joins the values of many calls into few appends.
 import type { Appends, CreatingOptions } from "./appends.js";
 import type { Call } from "./cluster.js";
+import type { Continuity } from "./continuity.js";
 import { type StreamSettings, requireType, settingsOf } from "./creation.js";
-import { OutcomeUnknownError, ReplogError, named, textOf } from "./errors.js";
-import type { CallOptions } from "./options.js";
+import { OutcomeUnknownError, ReplogError, isRefusal, named, textOf } from "./errors.js";
+import { type CallOptions, signalOf } from "./options.js";
 import { JSON_TYPE, isJson, pathOf } from "./pages.js";
 import { type Bytes, type Content, encode, isBytes, joined, toJsonQuickly } from "./values.js";
 import { sleep, until } from "./waits.js";
 import { isWorkerd } from "./workerd.js";
 
 export interface ProducerOptions extends Pick<CreatingOptions, "create" | "contentType"> {
+  /** The shortest time between two batches, unless a flush, another write or a full batch ends it. 0 by default, and a second on Cloudflare Workers. */
+  intervalMs?: number;
   /** Makes the producer give up its unconfirmed values, and fail. */
   signal?: AbortSignal;
 }
@@ -29,6 +32,10 @@ const BATCH_BYTES = 1_000_000;
 const BUFFER_BYTES = 4 << 20;
 /** The memory of a value beside its content. */
 const VALUE_BYTES = 32;
+/** On Cloudflare's free plan, a request may make only 50 requests. */
+const DEFAULT_INTERVAL_MS = isWorkerd ? 1000 : 0;
+/** A batch that waits looks this often whether it must leave, because on workerd it cannot wait for a promise of another request. */
+const TICK_MS = 10;
 
 const host = (globalThis as { process?: Partial<Record<"on" | "off", (event: "exit", listener: () => void) => void>> }).process;
 /** For each producer with unconfirmed values, the function that reports their loss. */
@@ -46,6 +53,10 @@ export class Producer<T = unknown> {
   readonly #settings: StreamSettings | undefined;
   readonly #signal: AbortSignal | undefined;
   readonly #namedType: string | undefined;
+  readonly #continuity: Continuity;
+  readonly #intervalMs: number;
+  /** When the last batch has left. */
+  #leftAt = -Infinity;
   /** Without a named type, the first value decides. */
   #type: string | undefined;
   #isJson = false;
@@ -64,9 +75,11 @@ export class Producer<T = unknown> {
   readonly #onPassed = () => this.#fail(this.#abandonment());
   readonly #forStream = { seal: () => (this.#open = undefined), checkpoint: () => this.#checkpoint() };
 
-  constructor(appends: Appends, name: string, { create, contentType, signal }: ProducerOptions, warn: (text: string, cause?: unknown) => void) {
+  constructor(appends: Appends, name: string, { create, contentType, intervalMs = DEFAULT_INTERVAL_MS, signal }: ProducerOptions, warn: (text: string, cause?: unknown) => void) {
     pathOf(name);
     [this.#appends, this.#name, this.#signal, this.#warn] = [appends, name, signal, warn];
+    if (!(Number.isFinite(intervalMs) && intervalMs >= 0)) throw new RangeError(`intervalMs must be a number from 0, not ${intervalMs}`);
+    [this.#continuity, this.#intervalMs] = [appends.continuityOf(name), intervalMs];
     this.#settings = settingsOf(name, create);
     this.#namedType = contentType ?? this.#settings?.contentType;
     if (this.#namedType !== undefined) requireType(name, this.#settings, this.#namedType);
@@ -91,18 +104,21 @@ export class Producer<T = unknown> {
   }
 
   /** Waits until all values so far are stored. A signal ends only the wait, with an OutcomeUnknownError. */
-  async flush({ signal }: CallOptions = {}): Promise<void> {
-    const [last, check] = [this.#batches.at(-1), this.#checkpoint()];
+  async flush(options: CallOptions = {}): Promise<void> {
+    const [signal, last, check] = [signalOf("flush", options), this.#batches.at(-1), this.#checkpoint()];
+    if (this.#intervalMs > 0) this.#open = undefined;
     try {
       if (last) await (isWorkerd ? this.#appends.inTurn(this.#name, signal, async () => {}) : until(last.end, signal));
     } catch (cause) {
-      throw Object.assign(this.#unknown(`${textOf(cause)}; the producer goes on, and ${this.#progress()}`, { cause }), { stored: this.#stored });
+      throw Object.assign(this.#unknown(`${textOf(cause)}; the producer goes on, and ${this.#progress(this.#stored)}`, { cause }), { stored: this.#stored });
     }
     check();
   }
 
-  /** Flushes, and takes no more values. The stream stays open. */
+  /** Flushes, and takes no more values. The stream stays open. With `create`, it exists even without a value. */
   async close(options: CallOptions = {}): Promise<void> {
+    signalOf("close", options);
+    if (this.#settings && this.#sent === 0 && !this.#isClosed) this.#begin();
     this.#isClosed = true;
     await this.flush(options);
   }
@@ -129,12 +145,15 @@ export class Producer<T = unknown> {
 
   /** Notes a failure before the stream's next write begins. */
   async #store(batch: Batch, call: Call): Promise<void> {
+    while (this.#open === batch && performance.now() < this.#leftAt + this.#intervalMs) await sleep(TICK_MS, call.signal);
     if (this.#open === batch) this.#open = undefined;
     if (this.#batches[0] !== batch) return this.#fail(this.#abandonment());
-    this.#isAppending = true;
+    [this.#isAppending, this.#leftAt] = [true, performance.now()];
     try {
-      const content = this.#join(batch.parts);
-      if (content.body.length > 0) await this.#appends.send(this.#name, content, { settings: this.#settings }, call);
+      const [content, continuity] = [this.#join(batch.parts), this.#continuity];
+      const settings = continuity.hasStored ? undefined : this.#settings;
+      if (content.body.length > 0) await this.#appends.send(this.#name, content, { settings, continuity }, call);
+      else if (settings) await this.#appends.ensure(this.#name, { ...settings, contentType: settings.contentType ?? content.type }, call);
     } catch (error) {
       this.#isAppending = false;
       return this.#fail(error);
@@ -148,7 +167,7 @@ export class Producer<T = unknown> {
   }
 
   #join(parts: Batch["parts"]): Content {
-    const type = this.#type ?? JSON_TYPE;
+    const type = this.#type ?? this.#namedType ?? JSON_TYPE;
     if (parts.every((part) => typeof part === "string")) return { type, body: this.#isJson ? `[${parts.join()}]` : parts.join("") };
     const encoder = new TextEncoder();
     return { type, body: joined(parts.map((part) => (typeof part === "string" ? encoder.encode(part) : part))) as Bytes };
@@ -157,9 +176,10 @@ export class Producer<T = unknown> {
   #fail(cause: unknown): void {
     if (this.#failure) return;
     const isOwn = cause instanceof ReplogError && cause.stream === this.#name;
-    const text = `${isOwn ? cause.message : named(this.#name, textOf(cause))}; the producer has stopped, and ${this.#progress()}`;
+    const stored = isOwn && isRefusal(cause, 404, 410) ? 0 : this.#stored; // the values are lost with the stream, or by a restore
+    const text = `${isOwn ? cause.message : named(this.#name, textOf(cause))}; the producer has stopped, and ${this.#progress(stored)}`;
     const Kind = this.#isAppending ? OutcomeUnknownError : isOwn ? (cause.constructor as typeof ReplogError) : ReplogError;
-    this.#failure = Object.assign(new Kind(text, isOwn ? cause.problem : undefined, this.#name, { cause }), { stored: this.#stored });
+    this.#failure = Object.assign(new Kind(text, isOwn ? cause.problem : undefined, this.#name, { cause }), { stored });
     [this.#batches, this.#open] = [[], undefined];
     this.#noteBusy(false);
     this.#appends.watchFailure(this.#name, this.#forStream);
@@ -197,7 +217,7 @@ export class Producer<T = unknown> {
     return new OutcomeUnknownError(named(this.#name, `the outcome is unknown: ${why}`), undefined, this.#name, options);
   }
 
-  #progress(): string {
-    return `the first ${this.#stored} of ${this.#sent} values are surely stored`;
+  #progress(stored: number): string {
+    return `the first ${stored} of ${this.#sent} values are surely stored`;
   }
 }

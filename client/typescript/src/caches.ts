@@ -11,7 +11,11 @@ const isBrowser = !isServer && ("document" in globalThis || "WorkerGlobalScope" 
  */
 export const NO_STORE: RequestInit = (isWorkerd ? "cache" in Request.prototype : !isBrowser) ? { cache: "no-store" } : {};
 
-/** While Next.js prerenders a route, its fetch throws this error at an uncached request. Next.js must get the error back, and then renders the route on demand. */
+/**
+ * While Next.js prerenders a route, its fetch fails at an uncached request; with Cache Components, it does so when the prerendering ends.
+ * Next.js must get the error back, and then renders the route on demand.
+ */
 export function endsPrerendering(error: unknown): boolean {
-  return (error as { digest?: unknown } | undefined)?.digest === "DYNAMIC_SERVER_USAGE";
+  const digest = (error as { digest?: unknown } | undefined)?.digest;
+  return digest === "DYNAMIC_SERVER_USAGE" || digest === "HANGING_PROMISE_REJECTION";
 }

@@ -1,12 +1,13 @@
 import { Appends, type CreatingOptions } from "./appends.js";
 import { Producer, type ProducerOptions } from "./batches.js";
 import { type Call, Cluster } from "./cluster.js";
-import { type StreamSettings, createStream, settingsOf } from "./creation.js";
+import { SETTINGS, type StreamSettings, createStream, settingsOf } from "./creation.js";
 import { OutcomeUnknownError, isRefusal } from "./errors.js";
 import { type FollowOptions, Follower } from "./follow.js";
-import type { CallOptions, ClientOptions } from "./options.js";
+import { randomId } from "./ids.js";
+import { type CallOptions, type ClientOptions, known, signalOf } from "./options.js";
 import { type Answer, documentOf, requireNoContent } from "./outcomes.js";
-import { BEGINNING, JSON_TYPE, NOW, type Page, offsetOf, pathOf, randomId } from "./pages.js";
+import { BEGINNING, JSON_TYPE, NOW, type Page, offsetOf, pathOf } from "./pages.js";
 import { type Message, read, readMessages } from "./reads.js";
 import { Repetitions } from "./repetitions.js";
 import { encode, encodeAll, kindOf } from "./values.js";
@@ -39,8 +40,7 @@ export class Client {
   #endOfGrace = Infinity;
 
   constructor(options: ClientOptions = {}) {
-    if (typeof options !== "object" || ["Array", "URL"].includes(kindOf(options))) throw new TypeError("the client takes options, such as { urls }");
-    this.#cluster = new Cluster(options);
+    this.#cluster = new Cluster(known("the client", options, "urls", "url", "token", "patienceMs", "fetch", "onWarning"));
     this.#appends = new Appends(this.#cluster);
   }
 
@@ -51,37 +51,40 @@ export class Client {
 
   /** Creates a stream, unless it exists with the same settings. */
   async create(name: string, options: CreateOptions = {}): Promise<void> {
-    const { contentType, ttlMs, maxAppends, maxBytes, maxAgeMs, signal } = options;
+    const { contentType, ttlMs, maxAppends, maxBytes, maxAgeMs, signal } = known("create", options, ...SETTINGS, "signal");
     await this.#appends.inTurn(name, signal, (call) => createStream(this.#cluster, name, { contentType, ttlMs, maxAppends, maxBytes, maxAgeMs }, call));
   }
 
   /** Appends bytes or one JSON value exactly once, and returns an offset at or after its end. */
   async append(name: string, value: unknown, options: CreatingOptions = {}): Promise<string> {
+    known("append", options, "at", "key", "create", "contentType", "signal");
     return this.#appends.append(name, encode(name, value, options.contentType ?? settingsOf(name, options.create)?.contentType), options);
   }
 
   /** Like {@link append}, for several JSON values. The stream gets all of them or none. */
   async appendAll(name: string, values: Iterable<unknown>, options: Omit<CreatingOptions, "contentType"> = {}): Promise<string> {
-    return this.#appends.append(name, encodeAll(name, values), options);
+    return this.#appends.append(name, encodeAll(name, values), known("appendAll", options, "at", "key", "create", "signal"));
   }
 
   /** Returns a producer, which appends many values to one stream with few requests. Close it, or its last values may be lost. */
   producer<T = unknown>(name: string, options: ProducerOptions = {}): Producer<T> {
-    return new Producer(this.#appends, name, options, this.#cluster.warn);
+    return new Producer(this.#appends, name, known("producer", options, "create", "contentType", "intervalMs", "signal"), this.#cluster.warn);
   }
 
   /** Returns all that the stream has after an offset, however long it is. */
   read<T = unknown>(name: string, options: CallOptions): Promise<Page<T>>;
   read<T = unknown>(name: string, offset?: string, options?: CallOptions): Promise<Page<T>>;
   async read<T>(name: string, offset: string | CallOptions = BEGINNING, options: CallOptions = {}): Promise<Page<T>> {
-    if (kindOf(offset) !== "Object") return read<T>(this.#cluster, name, offset as string, options.signal);
+    if (kindOf(offset) !== "Object") return read<T>(this.#cluster, name, offset as string, signalOf("read", options));
     const { signal, ...others } = offset as CallOptions;
     if (Object.keys(others).length > 0) throw new TypeError(`read has no option ${Object.keys(others).join(" or ")}; its second argument is the offset`);
     return read<T>(this.#cluster, name, BEGINNING, signal);
   }
 
   /** Yields all streams whose names begin with the prefix, sorted by name. */
-  async *listStreams(prefix = "", { signal }: CallOptions = {}): AsyncGenerator<StreamInfo, void> {
+  async *listStreams(prefix = "", options: CallOptions = {}): AsyncGenerator<StreamInfo, void> {
+    if (typeof prefix === "object") throw new TypeError("the first argument of listStreams is the prefix");
+    const signal = signalOf("listStreams", options);
     const parse = (answer: Answer) => documentOf<{ streams: StreamInfo[]; next: string | null }>(answer, "streams");
     let after: string | undefined;
     do {
@@ -92,15 +95,15 @@ export class Client {
   }
 
   /** Makes the stream forget everything before an offset. The cluster needs compaction. */
-  async cut(name: string, offset: string, { signal }: CallOptions = {}): Promise<void> {
+  async cut(name: string, offset: string, options: CallOptions = {}): Promise<void> {
     const request = { headers: { "Content-Type": "text/plain" }, body: offset };
-    await this.#appends.inTurn(name, signal, (call) => this.#cluster.send("PUT", `/v1/starts/${pathOf(name)}`, { ...call, ...request }, requireNoContent));
+    await this.#appends.inTurn(name, signalOf("cut", options), (call) => this.#cluster.send("PUT", `/v1/starts/${pathOf(name)}`, { ...call, ...request }, requireNoContent));
   }
 
   /** Flushes the stream's producers, ends the stream for good, and returns its last offset. Its data stays readable. */
-  async closeStream(name: string, { signal }: CallOptions = {}): Promise<string> {
+  async closeStream(name: string, options: CallOptions = {}): Promise<string> {
     const headers = { "Stream-Closed": "true" };
-    return this.#appends.atEnd(name, signal, (call) => this.#cluster.send("POST", `/v1/stream/${pathOf(name)}`, { ...call, headers }, offsetOf));
+    return this.#appends.atEnd(name, signalOf("closeStream", options), (call) => this.#cluster.send("POST", `/v1/stream/${pathOf(name)}`, { ...call, headers }, offsetOf));
   }
 
   /**
@@ -108,15 +111,15 @@ export class Client {
    * Throws an OutcomeUnknownError if the response is lost and the stream exists, because it may be a new one.
    * A browser repeats such a request by itself, and can so delete the new one.
    */
-  async delete(name: string, { signal }: CallOptions = {}): Promise<void> {
+  async delete(name: string, options: CallOptions = {}): Promise<void> {
     const path = `/v1/stream/${pathOf(name)}`;
     const provesAbsence = (error: unknown) => isRefusal(error, 404, 410);
-    const isAbsent = () => this.#cluster.send("GET", path, { query: { offset: NOW }, lane: "reads", signal }, () => false).catch(provesAbsence);
-    await this.#appends.atEnd(name, signal, async (call) => {
+    const isAbsent = ({ signal }: Call) => this.#cluster.send("GET", path, { query: { offset: NOW }, lane: "reads", signal }, () => false).catch(provesAbsence);
+    await this.#appends.atEnd(name, signalOf("delete", options), async (call) => {
       try {
         await this.#cluster.send("DELETE", path, { ...call, isRepeatable: false }, requireNoContent);
       } catch (error) {
-        if (!(error instanceof OutcomeUnknownError ? await isAbsent() : provesAbsence(error))) throw error;
+        if (!(error instanceof OutcomeUnknownError ? await isAbsent(call) : provesAbsence(error))) throw error;
       }
     });
   }
@@ -124,15 +127,15 @@ export class Client {
   /** Follows a stream or several from their beginning, or from the offsets in an object by name. */
   follow<T = unknown>(streams: string | Iterable<string> | ReadonlyMap<string, string> | Record<string, string>, options: FollowOptions = {}): Follower<T> {
     const all = typeof streams === "string" ? [streams] : Symbol.iterator in streams ? [...streams] : Object.entries(streams);
-    return new Follower(this.#cluster, new Map(all.map((one) => (typeof one === "string" ? [one, BEGINNING] : one))), options);
+    return new Follower(this.#cluster, new Map(all.map((one) => (typeof one === "string" ? [one, BEGINNING] : one))), known("follow", options, "onError", "signal"));
   }
 
   /**
    * Handles the appends of all streams under a prefix, with the reader's other workers, until {@link drain}.
    * If the handler throws, only its stream waits, and the job comes again after a pause.
    */
-  work<T = unknown>(reader: string, prefix: string, handler: (job: Job<T>) => unknown, options: WorkOptions = {}): Promise<void> {
-    const { leaseMs = 30_000 } = options;
+  async work<T = unknown>(reader: string, prefix: string, handler: (job: Job<T>) => unknown, options: WorkOptions = {}): Promise<void> {
+    const { leaseMs = 30_000 } = known("work", options, "leaseMs", "limit", "timeLimitMs", "signal");
     return work({ ...options, cluster: this.#cluster, reader, prefix, handler, leaseMs, endOfGrace: () => this.#endOfGrace });
   }
 
@@ -146,10 +149,12 @@ export class Client {
   }
 
   /** Appends a message to the log once, and returns its sequence when `w` copies exist. */
-  async appendMessage(text: string, { w = "all", timeoutMs = 30_000, key, signal }: MessageOptions = {}): Promise<number> {
+  async appendMessage(text: string, options: MessageOptions = {}): Promise<number> {
+    const { w = "all", timeoutMs = 30_000, key, signal } = known("appendMessage", options, "w", "timeoutMs", "key", "signal");
     if (Number.isNaN(key)) throw new TypeError("a key must be a string, not NaN"); // JSON would make it null, and a repetition a new message
-    const call: Call = { headers: { "Content-Type": JSON_TYPE }, lane: "messages", isWrite: true, timeoutMs: timeoutMs + 20_000, signal };
-    const { status, sequence } = await new Repetitions(this.#cluster, { message: text, w, timeoutMs, key: key ?? randomId() }).send(call);
+    const call: Call = { headers: { "Content-Type": JSON_TYPE }, lane: "messages", isWrite: true, timeoutMs: timeoutMs + 20_000 };
+    const repetitions = new Repetitions(this.#cluster, { message: text, w, timeoutMs, key: key ?? randomId() });
+    const { status, sequence } = await this.#cluster.limit(undefined, signal, (limited) => repetitions.send({ ...call, signal: limited }));
     if (status === 202) throw new OutcomeUnknownError(`the master has message ${sequence}, but w=${w} was not met within ${timeoutMs} ms`);
     return sequence;
   }
@@ -157,8 +162,9 @@ export class Client {
   /** Yields the log's entries from the sequence `start` to the end. The entries of streams are among them. */
   async *readMessages(
     start?: number,
-    { concern = "linearizable", signal }: CallOptions & { concern?: "local" | "majority" | "linearizable" } = {},
+    options: CallOptions & { concern?: "local" | "majority" | "linearizable" } = {},
   ): AsyncGenerator<Message, void> {
+    const { concern = "linearizable", signal } = known("readMessages", options, "concern", "signal");
     yield* readMessages(this.#cluster, start, concern, signal);
   }
 }

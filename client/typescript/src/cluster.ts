@@ -1,6 +1,7 @@
 // Sends a request to the nodes: which failure is repeated, at which node, and after which pause.
 import { NO_STORE, endsPrerendering } from "./caches.js";
 import { LoggedOutError, OutcomeUnknownError, ReplogError, TokenError, UnavailableError, isRefusal, named, textOf } from "./errors.js";
+import { CLUSTER_HEADER, Membership } from "./membership.js";
 import { type ClientOptions, tokenOf, urlsOf, warnOf } from "./options.js";
 import { Outages } from "./outages.js";
 import { type Answer, type Failure, absence, malformed, refusal } from "./outcomes.js";
@@ -11,6 +12,7 @@ import { Silence } from "./silence.js";
 import { Tokens } from "./tokens.js";
 import type { Bytes } from "./values.js";
 import { onAbort, sleep, stopwatch } from "./waits.js";
+import { isWorkerd } from "./workerd.js";
 
 /** A request, and the rules for repeating it. */
 export interface Call {
@@ -28,8 +30,13 @@ export interface Call {
   isRepeatable?: boolean;
   /** An earlier request of the same call may have succeeded. */
   isInDoubt?: boolean;
-  /** The requests of a write share the time since the first such attempt began. A node remembers the write only for a while. */
-  doubt?: { elapsedMs?: () => number };
+  /**
+   * The requests of a write share the time since the first such attempt began. A node remembers the write only for a while.
+   * `mayBeResent` says that the runtime may have sent the last attempt twice.
+   */
+  doubt?: { elapsedMs?: () => number; mayBeResent?: boolean };
+  /** Gets the headers of each response whose status is not 2xx. */
+  onRefusal?: (headers: Headers) => void;
   /** Runs before the client forgets a stream because of a 404. */
   beforeForgetting?: () => void;
   /** Returns the body for the attempt after a failure. */
@@ -62,6 +69,8 @@ interface Request<T> extends Call {
 
 /** Longer than a node waits for a majority or its archive. */
 const TIMEOUT_MS = 50_000;
+/** Cloudflare stops the work in `waitUntil` after 30 s, without an error. */
+const WORKERD_WRITE_MS = 25_000;
 const REQUESTS_IN_A_LANE = 64;
 const SLOW_MS = 1000;
 const LONGEST_PAUSE_AFTER_MISHAP_MS = 10_000;
@@ -78,20 +87,33 @@ export class Cluster {
   readonly #lanes = { reads: new Queue(REQUESTS_IN_A_LANE), writes: new Queue(REQUESTS_IN_A_LANE), messages: new Queue(REQUESTS_IN_A_LANE) };
   readonly #resends = new Resends();
   readonly #outages = new Outages((text) => this.warn(text));
+  readonly #membership = new Membership();
+  readonly #limitsWrites: boolean;
   #hasReachedNode = false;
   #hasBeenServed = false;
 
   constructor(options: ClientOptions) {
     this.warn = warnOf(options);
-    this.#urls = urlsOf(options, this.warn);
+    this.#urls = urlsOf(options);
     this.tokens = new Tokens(tokenOf(options));
     this.patienceMs = options.patienceMs ?? 120_000;
+    this.#limitsWrites = isWorkerd && options.patienceMs === undefined;
     const { fetch: send = (url, init) => fetch(url, init) } = options;
     this.#fetch = (url, init) => send(url, init); // a browser's fetch refuses to be called as a method
   }
 
   get url(): string {
     return this.#urls[0] ?? "";
+  }
+
+  /** Runs a whole write. On workerd, its signal also aborts before the runtime would stop it. */
+  limit<T>(stream: string | undefined, signal: AbortSignal | undefined, write: (signal: AbortSignal | undefined) => Promise<T>): Promise<T> {
+    if (!this.#limitsWrites) return write(signal);
+    const end = new AbortController();
+    const text = named(stream, `the write has taken ${WORKERD_WRITE_MS / 1000} s, its limit on Cloudflare Workers without the option patienceMs`);
+    const timer = setTimeout(() => end.abort(new UnavailableError(text, undefined, stream)), WORKERD_WRITE_MS);
+    const forget = onAbort(signal, () => end.abort(signal?.reason));
+    return write(end.signal).finally(() => (clearTimeout(timer), forget()));
   }
 
   /** Returns what `parse` makes of the first response with a status of 2xx. */
@@ -129,6 +151,7 @@ export class Cluster {
         this.#outages.end();
         return result.value;
       }
+      if (result.isBarred) throw result.error;
       hasRenewed = result.error.status === 401 && !hasRenewed && this.tokens.forget(token);
       if (hasRenewed) continue;
       const now = performance.now();
@@ -196,7 +219,7 @@ export class Cluster {
       inherit(request, place?.outage);
       // a token or a lane may have taken the time
       if ((request.doubt?.elapsedMs?.() ?? -Infinity) >= request.patienceMs) throw new UnavailableError(named(request.stream, "the patience has ended"), undefined, request.stream);
-      const elapsedMs = stopwatch();
+      const elapsedMs = stopwatch(request.isWrite === true);
       const result = await this.#attempt(url, request, token);
       if ("error" in result) {
         request.isInDoubt ||= request.isWrite && result.isUnknown;
@@ -214,10 +237,11 @@ export class Cluster {
   }
 
   async #attempt<T>(url: string, request: Request<T>, token: string | undefined): Promise<{ value: T } | Failure> {
-    const headers = new Headers(defined({ ...request.headers, Authorization: token && `Bearer ${token}` }));
+    const headers = new Headers(defined({ ...request.headers, [CLUSTER_HEADER]: this.#membership.nameFor(url), Authorization: token && `Bearer ${token}` }));
     const init: RequestInit = { method: request.method, headers, body: request.body, redirect: "manual", ...NO_STORE };
     if (!request.isWrite) return this.#exchange(url, request, init);
     const write = this.#resends.prepare(url, init, request.isRepeatable !== false);
+    if (request.doubt) request.doubt.mayBeResent = this.#resends.mayResend(write);
     const result = await this.#exchange(url, request, write.init);
     this.#resends.note(url, !("error" in result && result.error instanceof UnavailableError));
     if ("error" in result) request.isInDoubt ||= this.#resends.mayHideAttempt(write, result);
@@ -237,13 +261,18 @@ export class Cluster {
       answer = { status: response.status, headers: response.headers, body: await silence.bodyOf(response) };
     } catch (error) {
       if (endsPrerendering(error)) throw error;
-      if (request.lane || !signal?.aborted) this.#putLast(url); // a healthy node lets followers and workers wait too
-      return absence(url, error, stream);
+      const failure = absence(url, error, stream);
+      if (!failure.isBarred && (request.lane || !signal?.aborted)) this.#putLast(url); // a healthy node lets followers and workers wait too
+      return failure;
     } finally {
       silence.end();
       forget();
     }
-    if (answer.status < 200 || answer.status >= 300) return refusal(url, answer, stream);
+    this.#membership.note(url, answer.headers.get(CLUSTER_HEADER));
+    if (answer.status < 200 || answer.status >= 300) {
+      request.onRefusal?.(answer.headers);
+      return refusal(url, answer, stream);
+    }
     try {
       return { value: request.parse(answer) };
     } catch (error) {

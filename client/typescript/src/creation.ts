@@ -14,7 +14,7 @@ export interface StreamSettings {
   maxAgeMs?: number;
 }
 
-const SETTINGS = ["contentType", "ttlMs", "maxAppends", "maxBytes", "maxAgeMs"];
+export const SETTINGS = ["contentType", "ttlMs", "maxAppends", "maxBytes", "maxAgeMs"] as const;
 
 export async function createStream(cluster: Cluster, name: string, settings: StreamSettings, call: Call): Promise<void> {
   const { contentType = JSON_TYPE, ttlMs, maxAppends, maxBytes, maxAgeMs } = settings;
@@ -31,7 +31,7 @@ export async function createStream(cluster: Cluster, name: string, settings: Str
 export function settingsOf(name: string, create: boolean | StreamSettings | undefined): StreamSettings | undefined {
   if (!create) return undefined;
   if (typeof create !== "object") return {};
-  const unknown = Object.keys(create).filter((setting) => !SETTINGS.includes(setting));
+  const unknown = Object.keys(create).filter((setting) => !(SETTINGS as readonly string[]).includes(setting));
   if (unknown.length > 0) throw new TypeError(named(name, `create has no setting ${unknown.join(" or ")}; it takes ${SETTINGS.join(", ")}`));
   return { ...create };
 }

@@ -11,6 +11,7 @@ export interface ClientOptions {
   /**
    * How long a call is repeated after its first failure, or after that of a call for which it waits; two minutes by default.
    * For a write that may be stored, the time counts from the start of that attempt.
+   * On Cloudflare Workers, a write takes at most 25 s in all, unless you set this option.
    */
   patienceMs?: number;
   /** Replaces the global fetch, for example to trust a private authority. */
@@ -26,21 +27,29 @@ export interface CallOptions {
 
 type Warn = NonNullable<ClientOptions["onWarning"]>;
 
-const NAMES = ["urls", "url", "token", "patienceMs", "fetch", "onWarning"];
-
 const environment = (globalThis as { process?: { env?: Record<string, string | undefined> } }).process?.env ?? {};
 
-export function urlsOf(options: ClientOptions, warn: Warn): string[] {
-  const given = options.urls ?? options.url;
-  const urls = given ?? (environment.REPLOG_URL || "localhost:8080");
+/** Returns the options of a call. Refuses an unknown one, because the call would otherwise succeed without its effect. */
+export function known<T extends object>(call: string, options: T, ...names: (keyof T & string)[]): T {
+  const takes = `its options are an object with ${names.join(", ")}`;
+  if (Object.prototype.toString.call(options) !== "[object Object]") throw new TypeError(`${call} has got ${Object.prototype.toString.call(options)}; ${takes}`);
+  const unknown = Object.keys(options).filter((name) => !(names as string[]).includes(name));
+  if (unknown.length > 0) throw new TypeError(`${call} has no option ${unknown.join(" or ")}; ${takes}`);
+  return options;
+}
+
+/** Returns the signal of a call that has no other option. */
+export function signalOf(call: string, options: CallOptions): AbortSignal | undefined {
+  return known(call, options, "signal").signal;
+}
+
+export function urlsOf(options: ClientOptions): string[] {
+  const urls = options.urls ?? options.url ?? (environment.REPLOG_URL || "localhost:8080");
   const nodes = (typeof urls === "string" ? (urls.match(/[^\s,]+/g) ?? []) : urls).map(parseUrl);
   if (nodes.length === 0 || nodes.some((url) => !/^https?:$/.test(url.protocol) || url.username || url.password || url.search)) {
     throw new TypeError("the client needs URLs such as https://host:8080, without a user or a query");
   }
-  const all = nodes.map((url) => url.origin + url.pathname.replace(/\/+$/, ""));
-  const unknown = Object.keys(options).filter((name) => !NAMES.includes(name));
-  if (given === undefined && unknown.length > 0) warn(`the client has no option ${unknown.join(" or ")}; without the option urls, it uses ${all.join()}`);
-  return all;
+  return nodes.map((url) => url.origin + url.pathname.replace(/\/+$/, ""));
 }
 
 /** A path must not become a host, because that host would get the token. */

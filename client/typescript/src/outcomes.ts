@@ -1,5 +1,6 @@
 // What a response or its absence says about a request. The cases are in the repository's client-outcomes.json.
 import { type Problem, ReplogError, StreamClosedError, UnavailableError, errorOf, isOfNode, named, textOf } from "./errors.js";
+import { parseExactly } from "./integers.js";
 
 export interface Answer {
   status: number;
@@ -18,6 +19,8 @@ export interface Failure {
   isForeign?: boolean;
   /** The runtime does not know the authority of the node's certificate. */
   isUntrusted?: boolean;
+  /** The runtime has refused to send the request, and will refuse every further one. */
+  isBarred?: boolean;
   retryAfterMs?: number;
 }
 
@@ -37,10 +40,15 @@ const NOT_SENT_TEXT = /^error sending request for url \S+ client error \(Connect
 const NOT_TRUSTED = /CERT|UNABLE_TO_VERIFY/;
 /** The codes of Node and Bun, and the texts of Deno. */
 const UNKNOWN_AUTHORITY = /UNABLE_TO_VERIFY|UNABLE_TO_GET_ISSUER|SELF_SIGNED|CERT_SIGNATURE_FAILURE|invalid peer certificate: (UnknownIssuer|BadSignature)/;
+/** A request of a Cloudflare worker may make only so many requests. */
+const SUBREQUEST_LIMIT = /^Too many subrequests/i;
 
 export function absence(url: string, error: unknown, stream?: string): Failure {
   const cause = ((error as Error | undefined)?.cause ?? error ?? {}) as Cause;
   const { code = "", message = "" } = cause;
+  if (SUBREQUEST_LIMIT.test(message)) {
+    return { error: new ReplogError(named(stream, `the runtime sends no further request: ${message}`), undefined, stream, { cause: error }), wasSent: false, isUnknown: false, isBarred: true };
+  }
   const variable = NOT_TRUSTED.test(code) ? "NODE_EXTRA_CA_CERTS" : "DENO_CERT";
   const isUntrusted = UNKNOWN_AUTHORITY.test(`${code} ${message}`);
   const hint = isUntrusted ? `; name a private authority in ${variable}, and restart this program after that file has changed` : "";
@@ -91,7 +99,7 @@ function cut(url: string, stream?: string): Failure {
 
 export function fromJson<T extends object>(data: Uint8Array | string): T {
   try {
-    const value: unknown = JSON.parse(typeof data === "string" ? data : new TextDecoder().decode(data));
+    const value = parseExactly(typeof data === "string" ? data : new TextDecoder().decode(data));
     if (typeof value === "object" && value !== null) return value as T;
   } catch (cause) {
     throw new ReplogError("the response is not JSON", undefined, undefined, { cause });

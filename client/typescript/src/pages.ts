@@ -70,8 +70,3 @@ export function offsetOf({ headers }: Answer): string {
 export function isJson(contentType: string | null): boolean {
   return contentType?.split(";")[0]?.trim().toLowerCase() === JSON_TYPE;
 }
-
-/** Unlike crypto.randomUUID, this also works in a page from plain HTTP. */
-export function randomId(): string {
-  return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
-}

@@ -1,5 +1,5 @@
 // Numbers the appends without a key, so that a stream recognizes a repeated one.
-import { randomId } from "./pages.js";
+import { randomId } from "./ids.js";
 
 /** What identifies an append in its stream. */
 export interface Numbers {
@@ -29,6 +29,8 @@ export class Producer {
   readonly #stored = new Map<string, Numbers & { time: number }>();
   /** The first append draws it, so that the processes which start from one snapshot have different ids. */
   #id: string | undefined;
+  /** The streams in which another copy of this process has used that id, each with the id in its place. The oldest first. */
+  readonly #ownIds = new Map<string, string>();
   /** The latest epoch, and the wall clock's time of epoch 0. */
   #epoch = 0;
   #origin = 0;
@@ -42,24 +44,35 @@ export class Producer {
     const last = this.#stored.get(name);
     this.#stored.delete(name);
     // A stream that has forgotten the producer refuses a number above 0. After a lost response, that refusal would leave the outcome unknown.
-    if (!last || (this.#isMarked && Date.now() - last.time > SURELY_REMEMBERED_MS)) return this.beginEpoch();
+    if (!last || (this.#isMarked && Date.now() - last.time > SURELY_REMEMBERED_MS)) return this.beginEpoch(name);
     return { id: last.id, epoch: last.epoch, number: last.number + 1 };
   }
 
-  beginEpoch(): Numbers {
+  beginEpoch(name: string): Numbers {
     if (this.#id === undefined) {
-      this.#id = (this.#isMarked ? MARK : "") + randomId();
+      this.#id = this.#drawId();
       this.#origin = Date.now();
     } else {
       const [random = 0] = crypto.getRandomValues(new Uint32Array(1)); // the clock has only milliseconds
       const microseconds = Math.floor(Date.now() - this.#origin) * 1000 + (random % 1000);
       this.#epoch = Math.max(this.#epoch + 1, Math.min(microseconds, MAX_CLOCK_EPOCH));
     }
-    return { id: this.#id, epoch: this.#epoch, number: 0 };
+    return { id: this.#ownIds.get(name) ?? this.#id, epoch: this.#epoch, number: 0 };
+  }
+
+  /** Leaves the id to another copy of this process, in this stream only. */
+  takeNewId(name: string): void {
+    this.#ownIds.delete(name);
+    this.#ownIds.set(name, this.#drawId());
+    if (this.#ownIds.size > MAX_STREAMS) this.#ownIds.delete(this.#ownIds.keys().next().value ?? "");
   }
 
   noteStored(name: string, numbers: Numbers): void {
     this.#stored.set(name, { ...numbers, time: Date.now() });
     if (this.#stored.size > MAX_STREAMS) this.#stored.delete(this.#stored.keys().next().value ?? "");
+  }
+
+  #drawId(): string {
+    return (this.#isMarked ? MARK : "") + randomId();
   }
 }

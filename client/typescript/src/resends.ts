@@ -35,7 +35,11 @@ export class Resends {
     else this.#serving.delete(url);
   }
 
-  mayHideAttempt({ isSingle }: Write, { error, wasSent }: Failure): boolean {
-    return wasSent ? (!isSingle || this.#isInBrowser) && [421, 429, 503].includes(error.status ?? 0) : !isSingle;
+  mayResend({ isSingle }: Write): boolean {
+    return !isSingle || this.#isInBrowser;
+  }
+
+  mayHideAttempt(write: Write, { error, wasSent, isBarred }: Failure): boolean {
+    return wasSent ? this.mayResend(write) && [421, 429, 503].includes(error.status ?? 0) : !write.isSingle && !isBarred;
   }
 }

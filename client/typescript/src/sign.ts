@@ -1,4 +1,5 @@
 import { linesOf } from "./credentials.js";
+import { known } from "./options.js";
 
 /**
  * Returns a token with which a user may read some streams. Keep the secret on your server.
@@ -9,8 +10,9 @@ import { linesOf } from "./credentials.js";
 export async function signToken(
   secret: string | Uint8Array,
   read: string | Iterable<string>,
-  { ttlMs = 300_000 }: { ttlMs?: number } = {},
+  options: { ttlMs?: number } = {},
 ): Promise<string> {
+  const { ttlMs = 300_000 } = known("signToken", options, "ttlMs");
   const lines = linesOf(secret);
   if (lines.length !== 1) throw new TypeError(`the secret must be one line of the nodes' jwt-secret-file, but it has ${lines.length} besides comments`);
   const claims = { exp: Math.ceil((Date.now() + ttlMs) / 1000), replog: { read: typeof read === "string" ? [read] : [...read] } };

@@ -1,5 +1,6 @@
 // Turns the caller's values and keys into what a request carries, and refuses those that would lose their meaning.
 import { named } from "./errors.js";
+import { stringifyExactly } from "./integers.js";
 import { JSON_TYPE, isJson } from "./pages.js";
 
 /** Uint8Array<ArrayBuffer>, in a form that TypeScript before 5.7 also reads. */
@@ -22,6 +23,9 @@ export function encode(stream: string, value: unknown, type?: string): Content {
 }
 
 export function encodeAll(stream: string, values: Iterable<unknown>): Content {
+  if (!(Symbol.iterator in Object(values)) || ["String", "Uint8Array", "Map"].includes(kindOf(values))) {
+    throw new TypeError(named(stream, `appendAll takes several values, such as an array, not one ${kindOf(values)}; use append`));
+  }
   return { body: `[${Array.from(values, (value) => toJson(value, stream)).join()}]`, type: JSON_TYPE };
 }
 
@@ -51,11 +55,10 @@ function isPlainObject(value: object | null): boolean {
 /** As in JSON.stringify, toJSON decides first, and a member that is undefined or a method is left out. */
 function toJson(value: unknown, stream: string): string {
   const refuse = (what: string, member = "") => new TypeError(named(stream, `${what}${member && ` at ${JSON.stringify(member)}`} is not a JSON value`));
-  const text = JSON.stringify(value, function (this: Record<string, unknown>, member, converted: unknown) {
-    const loss = converted === null && kindOf(this[member]) === "Date" ? "an invalid Date" : lossOf(converted, Array.isArray(this));
+  const text = stringifyExactly(value, (holder, member, converted) => {
+    const loss = converted === null && kindOf(holder[member]) === "Date" ? "an invalid Date" : lossOf(converted, Array.isArray(holder));
     if (loss) throw refuse(loss, member);
-    return converted;
-  }) as string | undefined;
+  });
   if (text === undefined) throw refuse(`[object ${kindOf(value)}]`);
   return text;
 }
@@ -63,7 +66,7 @@ function toJson(value: unknown, stream: string): string {
 /** Returns the name of a value whose content JSON would not have. */
 function lossOf(value: unknown, isElement: boolean): string | undefined {
   if (typeof value === "number") return Number.isFinite(value) ? undefined : String(value);
-  if (typeof value === "symbol" || typeof value === "bigint" || (typeof value === "function" && isElement)) return `a ${typeof value}`;
+  if (typeof value === "symbol" || (typeof value === "function" && isElement)) return `a ${typeof value}`;
   if (typeof value !== "object" || value === null) return undefined;
   const kind = kindOf(value);
   if (kind === "Number") return lossOf(Number(value), isElement);

@@ -33,10 +33,14 @@ export async function until<T>(promise: Promise<T>, signal?: AbortSignal): Promi
   return promise;
 }
 
-/** Returns a function that tells the time since this call. Unlike performance.now(), it also counts the sleep of the machine. */
-export function stopwatch(): () => number {
-  const [monotonic, wall] = [performance.now(), Date.now()];
-  return () => Math.max(performance.now() - monotonic, Date.now() - wall);
+/**
+ * Returns a function that tells the time since this call. Only the wall clock counts the sleep of the machine, but Next.js
+ * refuses to build a page that reads that clock before its first request.
+ */
+export function stopwatch(countsSleep = true): () => number {
+  const wallClock = () => (countsSleep ? Date.now() : 0);
+  const [monotonic, wall] = [performance.now(), wallClock()];
+  return () => Math.max(performance.now() - monotonic, wallClock() - wall);
 }
 
 export async function sleep(ms: number, signal?: AbortSignal): Promise<void> {

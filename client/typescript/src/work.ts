@@ -3,6 +3,7 @@ import type { Call, Cluster } from "./cluster.js";
 import { LoggedOutError, ReplogError, TokenError, hasStatus, isRefusal, textOf } from "./errors.js";
 import { type Answer, documentOf, requireNoContent } from "./outcomes.js";
 import { JSON_TYPE, type Page, type WirePage, pageOf, pathOf } from "./pages.js";
+import { kindOf } from "./values.js";
 import { onAbort } from "./waits.js";
 
 /** A page that a worker has claimed. */
@@ -43,10 +44,12 @@ const LAST_WAIT_MS = 5000;
 /** After these, the job runs again. */
 const MISHAPS_TO_STORE = 5;
 const TICK_MS = 50;
+const YIELDS = "the handler is a generator, so a call does not run it; remove its * and its yield";
 
 export async function work<T>(worker: Worker<T>): Promise<void> {
   const { timeLimitMs = Infinity, signal } = worker;
   if (!(timeLimitMs > 0)) throw new RangeError(`timeLimitMs must be above 0, not ${timeLimitMs}`);
+  if (kindOf(worker.handler).endsWith("GeneratorFunction")) throw new TypeError(YIELDS);
   let abortedAt = Infinity;
   const endOfGrace = () => Math.min(worker.endOfGrace(), abortedAt);
   const [claims, halt] = [new AbortController(), new AbortController()];
@@ -139,7 +142,7 @@ class Attempt<T> {
       if (now >= this.#nextRenewal) void this.#renew();
     }, TICK_MS);
     try {
-      await handler(job);
+      if (kindOf(await handler(job)).endsWith("Generator")) throw new TypeError(YIELDS); // through a wrapper
       return undefined;
     } catch (cause) {
       return { cause };

@@ -6,14 +6,15 @@ import threading
 
 from . import _streams
 from ._buffers import Buffer
-from ._cluster import Cluster, until
+from ._cluster import Cluster, TimeLimit, until
+from ._continuity import Batch
 from ._errors import ReplogError, named
 from ._json import Encoder, value_encoder
 from ._pages import JSON, path_of
 from ._runtime import finish
 
 _BYTES = bytes, bytearray, memoryview
-_WAIT_AFTER_INTERRUPTION = 2
+WAIT_AFTER_INTERRUPTION = 2
 
 
 class _Producer:
@@ -30,6 +31,7 @@ class _Producer:
         self._is_json = _streams.is_json(self._type or JSON)
         self._to_json = value_encoder(encoder)
         self._is_closed = False
+        self._last: Batch | None = None
         self._own_buffer = Buffer(cluster, name, self._append, self._start_sender)
 
     def _start_sender(self, buffer: Buffer) -> object:
@@ -55,17 +57,27 @@ class _Producer:
             self._is_json = False
         return part
 
-    async def _append(self, parts: list[bytes]) -> None:
+    async def _append(self, parts: list[bytes], limit: TimeLimit) -> None:
         if body := b"[%b]" % b",".join(parts) if self._is_json else b"".join(parts):
-            await _streams.append_batch(self._cluster, self._name, (body, self._type or JSON), self._settings)
+            content = body, self._type or JSON
+            self._last = await _streams.append_batch(
+                self._cluster, self._name, content, self._settings, self._last, limit
+            )
+
+    async def _close(self, end: float) -> None:
+        self._is_closed = True
+        await self._buffer().flush(end)
+        if self._settings is not None and not self._last:
+            await _streams.ensure(self._cluster, self._name, self._type or JSON, self._settings, end)
+            self._settings = None
 
     async def _leave(self, error: BaseException | None) -> None:
         """After an interruption, the caller waits only briefly. The sender goes on, and logs a failure."""
         self._is_closed = True
         if isinstance(error, KeyboardInterrupt | asyncio.CancelledError):
-            await self._buffer().settle(until(_WAIT_AFTER_INTERRUPTION))
+            await self._buffer().settle(until(WAIT_AFTER_INTERRUPTION))
         else:
-            await self._buffer().flush(until(None))
+            await self._close(until(None))
 
 
 class Producer(_Producer):
@@ -85,9 +97,8 @@ class Producer(_Producer):
         finish(self._buffer().flush(until(deadline)))
 
     def close(self, *, deadline: float | None = None) -> None:
-        """Flushes, and takes no more values. The stream stays open."""
-        self._is_closed = True
-        self.flush(deadline=deadline)
+        """Flushes, and takes no more values. The stream stays open. With `create`, it exists even without a value."""
+        finish(self._close(until(deadline)))
 
     def __enter__(self) -> "Producer":
         return self
@@ -97,7 +108,12 @@ class Producer(_Producer):
 
     def _start_sender(self, buffer: Buffer) -> object:
         thread = threading.Thread(target=lambda: finish(buffer.run()), name="replog-producer", daemon=True)
-        thread.start()
+        try:
+            thread.start()
+        except RuntimeError:
+            if threading.main_thread().is_alive():
+                raise
+            return None  # Python 3.12 starts no thread while it exits
         return thread
 
 
@@ -118,8 +134,7 @@ class AsyncProducer(_Producer):
     async def close(self, *, deadline: float | None = None) -> None:
         """Like Producer.close."""
         await _streams.let_earlier_tasks_begin()
-        self._is_closed = True
-        await self._buffer().flush(until(deadline))
+        await self._close(until(deadline))
 
     aclose = close
 

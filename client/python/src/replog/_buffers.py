@@ -1,19 +1,29 @@
 """The unconfirmed values of a producer, and the loop that appends them."""
 
-import atexit
+import asyncio
 import math
 import os
-import sys
 import threading
 from collections import OrderedDict, deque
 from collections.abc import Awaitable, Callable
+from contextlib import suppress
 from dataclasses import dataclass, field
 
-from ._cluster import Cluster
-from ._errors import ClientClosedError, OutcomeUnknownError, ReplogError, TokenError, UnavailableError, describe, named
+from ._callers import is_in_sender
+from ._cluster import Cluster, TimeLimit
+from ._errors import (
+    ClientClosedError,
+    OutcomeUnknownError,
+    ReplogError,
+    TokenError,
+    UnavailableError,
+    describe,
+    is_from_node,
+    named,
+)
+from ._exit import flush_also_in_a_child
 from ._outages import log
-from ._runtime import Alarm
-from ._transport import all_buffers
+from ._runtime import Alarm, Blocking, finish
 
 _BATCH_BYTES = 1_000_000  # below 1 MiB, the default limit of common proxies
 _BUFFER_BYTES = 4 << 20
@@ -30,6 +40,7 @@ class Buffer:
     """A producer's state in one process. Threads and tasks may share it.
 
     A sender runs only while there are values, and has one append under way. After a failure, nothing more is sent.
+    If `start_sender` returns None, no sender can start, and a call that waits sends the values itself.
     The transport lists the buffer while it has unconfirmed values, or a failure that no caller has seen.
     """
 
@@ -37,7 +48,7 @@ class Buffer:
         self,
         cluster: Cluster,
         name: str,
-        append: Callable[[list[bytes]], Awaitable[None]],
+        append: Callable[[list[bytes], TimeLimit], Awaitable[None]],
         start_sender: Callable[["Buffer"], object],
     ) -> None:
         self.pid = os.getpid()
@@ -76,7 +87,7 @@ class Buffer:
                     if self.offer(part):
                         return
                     self._waiting[alarm] = part
-                await alarm.wait(until)
+                await self._wait(alarm, until)
             finally:
                 with self._lock:
                     is_refused = self._waiting.pop(alarm, None) is not None
@@ -88,18 +99,19 @@ class Buffer:
     async def settle(self, until: float) -> bool:
         """Waits for the values so far. Returns whether they are stored, or the producer has failed."""
         with self._cluster.transport.alarm() as alarm:
-            try:
-                with self._lock:
-                    self._waiting[alarm], self._flushes[alarm] = None, math.inf
-                    self._wake()
-                await alarm.wait(until)
-            finally:
-                with self._lock:
-                    self._waiting.pop(alarm, None)
-                    is_stored = self._stored >= self._flushes.pop(alarm, math.inf)
+            is_stored = await self._await_values(alarm, until)
         if not is_stored and self._cluster.is_closed:
             self.give_up("the client is closed")
         return is_stored or self._failure is not None
+
+    def settle_at_exit(self, until: float) -> None:
+        """Like settle, also for the buffer of an event loop that runs in another thread."""
+        if self.can_send():
+            finish(self._await_values(Blocking().alarm(), until))
+
+    def can_send(self) -> bool:
+        """Returns False if the sender's event loop stands still."""
+        return not isinstance(self._sender, asyncio.Task) or self._sender.get_loop().is_running()
 
     async def flush(self, until: float) -> None:
         if not await self.settle(until):
@@ -118,11 +130,17 @@ class Buffer:
             elif self._stored < self._accepted:
                 self._fail(named(ClientClosedError if self._cluster.is_closed else ReplogError, why, self.name))
 
-    async def run(self) -> None:
+    def give_up_later(self, why: str) -> Callable[[], None]:
+        """Returns a function that gives up unless the values so far are stored by then."""
+        wanted = self._accepted
+        return lambda: self.give_up(why) if self._stored < wanted else None
+
+    async def run(self, until: float = math.inf) -> None:
         """The sender. If a forked child goes on with its parent's event loop, the sender ends there."""
+        limit, before = TimeLimit(until), is_in_sender.set(True)
         try:
             while self.pid == os.getpid() and (batch := self._take()):
-                await self._append(batch.parts)
+                await self._append(batch.parts, limit)
                 with self._lock:
                     self._is_appending = False
                     self._size -= batch.size
@@ -131,6 +149,30 @@ class Buffer:
         except Exception as error:  # also of the user's token function
             _drop_frames(error)
             self._fail(error)
+        finally:
+            with suppress(ValueError):  # the garbage collector ends the task of a closed loop in another context
+                is_in_sender.reset(before)
+
+    async def _await_values(self, alarm: Alarm, until: float) -> bool:
+        """Returns whether the values so far are stored."""
+        try:
+            with self._lock:
+                self._waiting[alarm], self._flushes[alarm] = None, math.inf
+                self._wake()
+            await self._wait(alarm, until)
+        finally:
+            with self._lock:
+                self._waiting.pop(alarm, None)
+                is_stored = self._stored >= self._flushes.pop(alarm, math.inf)
+        return is_stored
+
+    async def _wait(self, alarm: Alarm, until: float) -> None:
+        with self._lock:
+            must_send = bool(self._batches) and not self._has_sender
+            self._has_sender |= must_send
+        if must_send:
+            await self.run(until)
+        await alarm.wait(until)
 
     def _add(self, part: bytes) -> None:
         size = len(part) + _VALUE_BYTES
@@ -145,9 +187,11 @@ class Buffer:
     def _start(self) -> None:
         try:
             self._has_sender = True
-            _report_losses_at_exit()
+            flush_also_in_a_child()
             self._cluster.transport.watch(self, True)
             self._sender = self._start_sender(self)
+            if self._sender is None:
+                self._has_sender = False
         except BaseException as error:  # the process may have no threads left
             self._fail(error)
             raise
@@ -182,12 +226,15 @@ class Buffer:
         with self._lock:
             if self._failure:
                 return
-            end = f"the producer has stopped{self._progress()}"
+            problem = cause.problem if isinstance(cause, ReplogError) and cause.stream == self.name else {}
+            is_lost = is_from_node(problem) and problem.get("status") in (404, 410)  # with the stream, or by a restore
+            stored = 0 if is_lost else self._stored
+            end = f"the producer has stopped{self._progress(stored)}"
             if isinstance(cause, ReplogError) and cause.stream == self.name:
                 failure = type(cause)(f"{cause}; {end}", cause.problem, self.name)
             else:
                 failure = named(ReplogError, f"{describe(cause)}; {end}", self.name)
-            failure.stored, failure.__cause__ = self._stored, cause
+            failure.stored, failure.__cause__ = stored, cause
             self._cluster.transport.note_failure(self)
             self._failure, self._batches = failure, deque()
             for alarm in (*self._waiting, *self._flushes):
@@ -199,12 +246,12 @@ class Buffer:
         return failure.with_traceback(None)  # or else each call would lengthen it
 
     def _error(self, kind: type[ReplogError], text: str) -> ReplogError:
-        error = named(kind, f"{text}; the producer goes on{self._progress()}", self.name)
+        error = named(kind, f"{text}; the producer goes on{self._progress(self._stored)}", self.name)
         error.stored = self._stored
         return error
 
-    def _progress(self) -> str:
-        return f", and the first {self._stored} of {self._accepted} values are surely stored"
+    def _progress(self, stored: int) -> str:
+        return f", and the first {stored} of {self._accepted} values are surely stored"
 
 
 def _drop_frames(error: BaseException | None) -> None:
@@ -215,21 +262,3 @@ def _drop_frames(error: BaseException | None) -> None:
             return
         _drop_frames(error.__cause__)
         error = error.__context__
-
-
-_reporting_pid = 0
-
-
-def _report_losses_at_exit() -> None:
-    """A child of multiprocessing skips the functions of atexit, but runs that module's finalizers."""
-    global _reporting_pid
-    if _reporting_pid != os.getpid() and (util := sys.modules.get("multiprocessing.util")):
-        _reporting_pid = os.getpid()
-        if sys.modules["multiprocessing.process"].parent_process():
-            util.Finalize(None, _report_losses, exitpriority=0)
-
-
-@atexit.register
-def _report_losses() -> None:
-    for buffer in all_buffers():
-        buffer.give_up("the program has ended before close() or flush()")

@@ -15,7 +15,8 @@ from typing import Any, ClassVar, Concatenate, ParamSpec, TypeVar, cast
 import httpx
 
 from . import _messages, _streams
-from ._batches import AsyncProducer, Producer
+from ._batches import WAIT_AFTER_INTERRUPTION, AsyncProducer, Producer
+from ._callers import may_wait_for_senders
 from ._cluster import Cluster, Token
 from ._credentials import read_authority, read_token
 from ._errors import ReplogError
@@ -71,11 +72,21 @@ class _Client:
         self._end_of_grace = math.inf
         self._workers: set[tuple[int, int]] = set()
 
-    def _close(self) -> None:
-        self._cluster.transport.close()
-        buffers = self._cluster.transport.buffers()
-        for buffer in buffers:
-            buffer.give_up("the client is closed")
+    async def _close(self, exit_arguments: tuple[object, ...] = ()) -> None:
+        transport, seconds = self._cluster.transport, self._cluster.patience
+        if any(isinstance(one, KeyboardInterrupt | asyncio.CancelledError) for one in exit_arguments):
+            seconds = min(seconds, WAIT_AFTER_INTERRUPTION)
+        try:
+            if (buffers := transport.buffers()) and may_wait_for_senders():
+                end = time.monotonic() + seconds
+                for buffer in buffers:
+                    if buffer.can_send():
+                        await buffer.settle(end)
+        finally:
+            transport.close()
+            buffers = transport.buffers()
+            for buffer in buffers:
+                buffer.give_up("the client is closed")
         for buffer in buffers:
             buffer.raise_failure()
 
@@ -190,7 +201,7 @@ class Client(_Client):
         return finish(_streams.append(self._cluster, name, content, at, key, settings, deadline))
 
     def producer(self, name: str, *, create: Create = False, content_type: str | None = None) -> Producer:
-        """Returns a producer, which appends many values to one stream with few requests. Close it before the client.
+        """Returns a producer, which appends many values to one stream with few requests.
 
         The options are those of `append`.
         """
@@ -241,18 +252,19 @@ class Client(_Client):
         self._drain(grace)
 
     def close(self) -> None:
-        """Closes the connections, and ends all waits. Followers and workers return, and other calls raise an error.
+        """Flushes the producers, closes the connections, and ends all waits.
 
-        Raises an error if a producer has unconfirmed values, or a failure that no call has raised.
+        Followers and workers return, and other calls raise an error. The flush takes at most one patience in all, and
+        no time in a signal handler. Raises an error if values remain, or a producer's failure that no call has raised.
         """
-        self._close()
+        finish(self._close())
 
     def __enter__(self) -> "Client":
         return self
 
     def __exit__(self, *_: object) -> None:
         with _unless_raising(_):
-            self.close()
+            finish(self._close(_))
 
 
 class AsyncClient(_Client):
@@ -333,14 +345,14 @@ class AsyncClient(_Client):
 
     async def aclose(self) -> None:
         """Like Client.close."""
-        self._close()
+        await self._close()
 
     async def __aenter__(self) -> "AsyncClient":
         return self
 
     async def __aexit__(self, *_: object) -> None:
         with _unless_raising(_):
-            await self.aclose()
+            await self._close(_)
 
     async def _until_workers_return(self) -> None:
         while not is_in_handler.get() and any(pid == os.getpid() for pid, _ in self._workers.copy()):

@@ -1,5 +1,6 @@
 """Sends a request to the nodes: which failure is repeated, at which node, and after which pause."""
 
+import asyncio
 import math
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Mapping
@@ -25,6 +26,7 @@ from ._errors import (
     named,
 )
 from ._gates import Gate
+from ._membership import HEADER, Membership
 from ._outages import Outages
 from ._outcomes import Failure, refusal, unreadable
 from ._runtime import Interrupted
@@ -34,6 +36,9 @@ from ._transport import Transport
 T = TypeVar("T")
 
 Token = str | Callable[[], str | Awaitable[str]]
+
+EXIT_SECONDS = 20
+"""How long the end of a program waits for its producers."""
 
 _LANE_WIDTH = 32
 _TIME_AFTER_CLOSE = 2
@@ -48,6 +53,17 @@ class Stopwatch:
 
     def seconds(self) -> float:
         return max(time.monotonic() - self._monotonic, time.time() - self._wall)
+
+
+@dataclass
+class TimeLimit:
+    """The time for the requests of a producer's sender, which has no end until the program ends.
+
+    When its main task has returned, asyncio.run cancels the other tasks, and waits for them. So a sender survives its
+    first cancellation, and goes on for the time of an exit.
+    """
+
+    until: float = math.inf
 
 
 @dataclass
@@ -78,6 +94,8 @@ class Request:
     gives_up: Callable[[], bool] = lambda: False
     failing_since: float = math.inf  # the call's first failure, or that of a call for which it has waited
     gates: list[Gate] = field(default_factory=list)  # other calls wait there for this one
+    limit: TimeLimit | None = None  # of a producer's sender
+    refusal_headers: Mapping[str, str] = field(default_factory=dict)  # of the last response that was not 2xx
 
 
 def until(deadline: float | None) -> float:
@@ -101,6 +119,7 @@ class Cluster:
         self._has_reached_node = False
         self._has_been_served = False
         self._outages = Outages()
+        self._membership = Membership()
 
     @property
     def is_closed(self) -> bool:
@@ -153,7 +172,7 @@ class Cluster:
         If no node has sent the response, `parse` raises LookupError, TypeError or ValueError.
         """
         try:
-            result = await self._repeat(request, parse)
+            result = await self._repeat_within_limit(request, parse)
             if request.stream:
                 self.seen.note(request.stream, exists=request.method != "DELETE")
             return result
@@ -170,6 +189,21 @@ class Cluster:
             raise named(OutcomeUnknownError, f"the outcome is unknown: {describe(error)}", request.stream) from error
         finally:
             request.failing_since = math.inf
+
+    async def _repeat_within_limit(self, request: Request, parse: Callable[[httpx.Response], T]) -> T:
+        if not (limit := request.limit):
+            return await self._repeat(request, parse)
+        request.until = limit.until
+        try:
+            return await self._repeat(request, parse)
+        except asyncio.CancelledError:
+            if limit.until < math.inf:
+                raise
+        if uncancel := getattr(asyncio.current_task(), "uncancel", None):  # since Python 3.11
+            uncancel()
+        request.until = limit.until = time.monotonic() + EXIT_SECONDS
+        request.is_in_doubt |= request.is_write
+        return await self._repeat(request, parse)
 
     async def _repeat(self, request: Request, parse: Callable[[httpx.Response], T]) -> T:
         patience = self.patience if request.patience is None else request.patience
@@ -261,6 +295,8 @@ class Cluster:
         headers = {name: value for name, value in request.headers.items() if value is not None}
         if token := self._token or await self._new_token(request):
             headers["Authorization"] = f"Bearer {token}"
+        if name := self._membership.name_for(url):
+            headers[HEADER] = name
         self._check_time(request)
         if request.doubt and request.doubt.seconds() >= self.patience:  # a token or a lane has taken the time
             raise named(UnavailableError, "the patience has ended", request.stream)
@@ -291,7 +327,9 @@ class Cluster:
             text = f"no response from {self.transport.describe(url)}: {error}"
             absence = named(UnavailableError, text, request.stream)
             return Failure(absence, error.was_sent, error.was_sent, is_untrusted=error.is_untrusted)
+        self._membership.note(url, response.headers.get(HEADER))
         if not response.is_success:
+            request.refusal_headers = response.headers
             return refusal(self.transport.describe(url), response, request.stream)
         try:
             return parse(response)

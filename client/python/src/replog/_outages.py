@@ -2,7 +2,10 @@
 
 import logging
 import re
+import threading
+from contextlib import suppress
 
+from ._callers import is_in_sender
 from ._errors import ReplogError
 
 log = logging.getLogger("replog")
@@ -23,12 +26,20 @@ class Outages:
         if cause != self._last and cause not in recent:
             text = "the outage has a new cause: %s" if self._reported else "waiting for the cluster: %s"
             self._reported, self._last = {**recent, cause: now}, cause
-            log.warning(text, error)
+            _warn(text, error)
 
     def end(self) -> None:
         if self._reported:
             self._reported, self._last = {}, ""
-            log.warning("the cluster is back")
+            _warn("the cluster is back")
+
+
+def _warn(text: str, *arguments: object) -> None:
+    """A producer's sender logs from another thread, because a logging handler may wait for it, and hold its lock."""
+    if is_in_sender.get():
+        with suppress(RuntimeError):  # no thread can start
+            return threading.Thread(target=log.warning, args=(text, *arguments), daemon=True).start()
+    log.warning(text, *arguments)
 
 
 def _cause_of(error: ReplogError) -> str:

@@ -32,6 +32,10 @@ class Producer:
     stored_at: float = 0  # the wall clock's time of the last append
     doubter: int | None = None  # the thread whose failed append may still arrive
 
+    def take_new_id(self) -> None:
+        """Leaves the id to another copy of this process, in this stream only."""
+        self.id, self.number = _draw_id(self.id.startswith(_MARK)), 0
+
 
 class Producers:
     """The producers of one client in one process. All streams share a few ids, because each id takes memory there.
@@ -49,7 +53,7 @@ class Producers:
         self._ids: list[str] = []
         self._epoch = -1  # the latest
         self._origin = 0.0  # the wall clock's time of epoch 0
-        # the keys are a stream's name and an id
+        # the keys are a stream's name and a shared id
         self._busy: set[tuple[str, str]] = set()
         self._idle: OrderedDict[tuple[str, str], Producer] = OrderedDict()
 
@@ -71,9 +75,9 @@ class Producers:
             producer.number = 0
             if isinstance(error, OutcomeUnknownError) or not isinstance(error, ReplogError):
                 producer.doubter = threading.get_ident()
-            self._put_back(name, producer)
+            self._put_back(name, id_, producer)
             raise
-        self._put_back(name, Producer(id_, producer.epoch, producer.number + 1, time.time()))
+        self._put_back(name, id_, Producer(producer.id, producer.epoch, producer.number + 1, time.time()))
 
     def begin_epoch(self, producer: Producer) -> None:
         with self._lock:
@@ -94,15 +98,19 @@ class Producers:
         return min((id_ for id_ in self._ids if (name, id_) not in self._busy), key=rank, default=None)
 
     def _new_id(self, is_marked: bool) -> str:
-        self._ids.append(id_ := (_MARK if is_marked else "") + uuid.uuid4().hex)
+        self._ids.append(id_ := _draw_id(is_marked))
         return id_
 
-    def _put_back(self, name: str, producer: Producer) -> None:
+    def _put_back(self, name: str, id_: str, producer: Producer) -> None:
         with self._lock:
-            self._idle[name, producer.id] = producer
-            self._busy.remove((name, producer.id))
+            self._idle[name, id_] = producer
+            self._busy.remove((name, id_))
             if len(self._idle) > _MAX_IDLE:
                 self._idle.popitem(last=False)
+
+
+def _draw_id(is_marked: bool) -> str:
+    return (_MARK if is_marked else "") + uuid.uuid4().hex
 
 
 def text_of_key(key: Key) -> str:

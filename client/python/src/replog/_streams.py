@@ -10,7 +10,9 @@ from typing import Any, TypedDict, TypeVar
 
 import httpx
 
-from ._cluster import Cluster, Request, no_content, until
+from ._callers import may_wait_for_senders
+from ._cluster import Cluster, Request, TimeLimit, no_content, until
+from ._continuity import Batch, Continuity
 from ._errors import (
     DecodeError,
     GoneError,
@@ -52,6 +54,7 @@ class StreamSettings(TypedDict, total=False):
 Create = bool | StreamSettings
 T = TypeVar("T")
 
+_FENCED = "urn:replog:problem:producer-fenced"
 _ROUNDS_FOR_EARLIER_TASKS = 4
 _MODULES_WITH_WRITES = {f"{__package__}.{module}" for module in ("_batches", "_clients", "_streams")}
 
@@ -105,6 +108,8 @@ def encode(value: object, content_type: str | None, encoder: Encoder | None) -> 
 
 
 def encode_all(values: Iterable[object], encoder: Encoder | None) -> tuple[bytes, str]:
+    if isinstance(values, str | bytes | bytearray | memoryview | Mapping):
+        raise TypeError(f"append_all takes several values, such as a list, not one {type(values).__name__}; use append")
     return values_to_json(list(values), encoder), JSON
 
 
@@ -124,6 +129,9 @@ async def append(
     request = _request("POST", name, until(deadline), is_write=True)
     request.body, request.headers = content[0], {"Content-Type": content[1], "If-Match": at}
     async with _turn(cluster, name, request):
+        for buffer in cluster.transport.buffers(name):  # the earlier values of the stream's producers come first
+            if buffer.can_send() and may_wait_for_senders():
+                await buffer.settle(request.until)
         response = await _send_once(cluster, name, request, content[1], producer, settings)
     if at and response.status_code == 204:
         # A duplicate gets the stream's end. A caller that went on from there would overlook the appends of others.
@@ -132,11 +140,36 @@ async def append(
 
 
 async def append_batch(
-    cluster: Cluster, name: str, content: tuple[bytes, str], settings: StreamSettings | None
-) -> None:
-    """Appends for a producer. It takes no turn, because close_stream and delete wait for producers in theirs."""
-    request = _request("POST", name, math.inf, headers={"Content-Type": content[1]}, body=content[0], is_write=True)
-    await _send_once(cluster, name, request, content[1], None, settings)
+    cluster: Cluster,
+    name: str,
+    content: tuple[bytes, str],
+    settings: StreamSettings | None,
+    last: Batch | None,
+    limit: TimeLimit,
+) -> Batch | None:
+    """Appends for a producer, behind its last batch. Only its first batch may create the stream.
+
+    It takes no turn, because close_stream and delete wait for producers in theirs.
+    """
+
+    def read_at(offset: str) -> Awaitable[str]:
+        return cluster.send(_request("GET", name, math.inf, query={"offset": offset}, limit=limit), _offset)
+
+    request = _request("POST", name, math.inf, body=content[0], is_write=True, limit=limit)
+    request.headers, continuity = {"Content-Type": content[1]}, Continuity(name, last, read_at)
+    await _send_once(cluster, name, request, content[1], None, None if last else settings, continuity)
+    return continuity.last
+
+
+async def ensure(cluster: Cluster, name: str, content_type: str, settings: StreamSettings, end: float) -> None:
+    """Creates a stream for a producer without values. As for an append, a stream with other settings will do."""
+    request = _request("GET", name, end, query={"offset": NOW})
+    async with _turn(cluster, name, request):
+        if conflict := await _create_if_absent(cluster, name, content_type, settings, request):
+            try:
+                await cluster.send(request, _offset)
+            except NotFoundError:
+                raise conflict from None
 
 
 async def read(cluster: Cluster, name: str, offset: str = BEGINNING, *, deadline: float | None = None) -> Page:
@@ -251,15 +284,19 @@ async def _send_once(
     content_type: str,
     of_key: str | None,
     settings: StreamSettings | None,
+    continuity: Continuity | None = None,
 ) -> httpx.Response:
-    request.was_seen, conflict = name in cluster.seen, None
+    request.was_seen, conflict, may_change_id = name in cluster.seen, None, not of_key
     producers = cluster.transport.producers
     with nullcontext(Producer(of_key)) if of_key else producers.lend(name, cluster.patience) as producer:
         while True:
+            if continuity:
+                await continuity.before_append(producer)
             numbers = {"Producer-Epoch": str(producer.epoch), "Producer-Seq": str(producer.number)}
             request.headers = {**request.headers, "Producer-Id": producer.id, **numbers}
             try:
-                return await cluster.send(request, _with_offset)
+                response = await cluster.send(request, _with_offset)
+                break
             except ReplogError as error:
                 if not is_from_node(error.problem) or isinstance(error, StreamClosedError):
                     raise
@@ -267,12 +304,29 @@ async def _send_once(
                 if error.status == 404 and settings is not None and not (request.is_in_doubt and request.was_seen):
                     conflict = await _create_if_absent(cluster, name, content_type, settings, request)
                     settings = None
-                elif error.status == 404 and conflict and not request.is_in_doubt:
-                    raise conflict from None
-                elif request.is_in_doubt or producer.number == 0 or error.status not in (400, 409):
+                elif request.is_in_doubt:
                     raise
+                elif error.status == 404 and conflict:
+                    raise conflict from None
+                elif error.problem["type"] == _FENCED and may_change_id:  # by another copy of this process
+                    may_change_id = False
+                    producer.take_new_id()
+                elif producer.number == 0 or error.status not in (400, 409):
+                    raise
+                elif continuity:
+                    continuity.note_refusal(producer, request.refusal_headers.get("Producer-Expected-Seq"))
             if producer.number > 0:  # the stream is new, or may have forgotten the number; other refusals come again
                 producers.begin_epoch(producer)
+        if response.status_code == 204 and not of_key and not request.is_in_doubt:
+            producer.take_new_id()
+            text = (
+                "the outcome is unknown: the stream has had this append's number before. Either a proxy has sent the"
+                " request twice, or a copy of this process from the same snapshot has used the number"
+            )
+            raise named(OutcomeUnknownError, text, name)
+        if continuity:
+            await continuity.after_append(producer, _offset(response))
+        return response
 
 
 async def _is_absent(cluster: Cluster, name: str, end: float) -> bool:
@@ -287,7 +341,7 @@ async def _create_if_absent(
     cluster: Cluster, name: str, content_type: str, settings: StreamSettings, append: Request
 ) -> ReplogError | None:
     """Returns a conflict: somebody else was first with other settings, or the cluster refuses these."""
-    request = _request("PUT", name, append.until)
+    request = _request("PUT", name, append.until, limit=append.limit)
     request.is_in_doubt, request.gates = append.is_in_doubt, append.gates
     try:
         await _create(cluster, name, settings.get("content_type", content_type), settings, request)

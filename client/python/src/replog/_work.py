@@ -1,5 +1,6 @@
 """One worker of a pool: it claims a page, renews the lease while the handler runs, and reports the result."""
 
+import inspect
 import math
 import threading
 import time
@@ -20,6 +21,7 @@ _CLAIM_WAIT_MS = 2000  # a drain waits for the open claim, so that it can releas
 _PATIENCE_TO_END = 2  # a lease also ends by itself
 _TIME_TO_END = 7
 _MISHAPS_TO_STORE = 5  # after these, the job runs again
+_YIELDS = "the handler is a generator, so a call does not run it; remove its `yield`"
 TICK = 0.05
 
 is_in_handler = ContextVar("is_in_handler", default=False)
@@ -49,6 +51,8 @@ class Worker:
     async def run(self) -> None:
         if self.time_limit is not None and self.time_limit <= 0:
             raise ValueError(f"time_limit must be above 0, not {self.time_limit}")
+        if inspect.isgeneratorfunction(self.handler) or inspect.isasyncgenfunction(self.handler):
+            raise TypeError(_YIELDS)
         claim = Request(
             "POST",
             f"/v1/claims/{path_of(self.reader)}",
@@ -142,7 +146,8 @@ class _Attempt:
         is_in_handler.reset(before)  # the handler's task has a copy
         self._cluster.runtime.spawn(self._watch())
         try:
-            await result
+            if inspect.isgenerator(returned := await result) or inspect.isasyncgen(returned):  # through a wrapper
+                raise TypeError(_YIELDS)
         except Exception as error:
             if isinstance(error.__cause__, KeyboardInterrupt):  # the handler has wrapped a signal
                 raise error.__cause__ from None

@@ -37,12 +37,32 @@ test("text and bytes are joined, in a stream with its settings", async () => {
   assert.deepEqual([await textOf("text"), await textOf("bytes")], ["žab", "aa"]);
 });
 
+test("a producer without values leaves a stream with its settings, or the one that exists", async () => {
+  const [name, create] = [`${await streamOf()}/new`, { contentType: "text/plain", ttlMs: 600_000 }];
+  await direct.producer(name, { create }).close();
+  await direct.create(name, create); // fails with other settings
+  await Promise.all([direct.producer(name, { create: true }).close(), direct.producer(`${name}/2`, { create: true }).close(), direct.closeStream(`${name}/2`)]);
+  await assert.rejects(connect().producer(`${name}/capped`, { create: { maxAppends: 0 } }).close(), { status: 400 });
+});
+
+test("batches keep their interval, unless a flush or another write comes", async (t) => {
+  const [name, { url, requests }] = [await streamOf(), await relay(t)];
+  const client = connect({ urls: url });
+  const producer = client.producer(name, { intervalMs: 3_600_000 });
+  for (const number of range(20)) await producer.send(number).then(() => sleep(5));
+  await producer.flush();
+  await producer.send(20);
+  await client.append(name, 21);
+  assert.deepEqual([await valuesOf(name), requests.length], [range(22), 4]);
+  assert.throws(() => client.producer(name, { intervalMs: NaN }), RangeError);
+});
+
 test("it takes and refuses the values that append does, and goes on", async () => {
   const [name, cycle] = [await streamOf(), {}];
   const producer = direct.producer(name);
   cycle.self = cycle;
   await producer.send({ at: new Date(0), none: undefined, list: [undefined], own: { toJSON: () => 1 } });
-  for (const value of [undefined, NaN, [1n], { a: [new Map()] }, { a: new Date(NaN) }, { toJSON: () => NaN }, cycle, new Uint8Array(1)]) {
+  for (const value of [undefined, NaN, [Symbol()], { a: [new Map()] }, { a: new Date(NaN) }, { toJSON: () => NaN }, cycle, new Uint8Array(1)]) {
     await assert.rejects(producer.send(value), TypeError);
   }
   await producer.send("\ud83d");
@@ -112,7 +132,7 @@ test("the producer's signal gives its values up", async (t) => {
 test("values and other writes keep the order of the calls, so closeStream and delete flush first", async () => {
   const [name, client] = [`${await streamOf()}/new`, connect()];
   const producer = client.producer(name, { create: true });
-  const calls = [producer.send("deleted"), client.delete(name), producer.send(0), client.append(name, 1)];
+  const calls = [client.producer(name, { create: true }).send("deleted"), client.delete(name), producer.send(0), client.append(name, 1)];
   await Promise.all([...calls, ...range(60).map((number) => producer.send([number + 2, "x".repeat(100_000)])), client.closeStream(name)]);
   assert.deepEqual((await valuesOf(name)).map((value) => value[0] ?? value), range(62));
 });

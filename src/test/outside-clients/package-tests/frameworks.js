@@ -21,10 +21,12 @@ test("a fetch that caches every other request caches none of the client", async 
 });
 
 test("the error with which Next.js ends the prerendering of a route reaches Next.js at once", async (t) => {
-  const bailout = Object.assign(new Error("Dynamic server usage"), { digest: "DYNAMIC_SERVER_USAGE" });
-  const fetch = t.mock.fn(() => Promise.reject(bailout));
-  await assert.rejects(connect({ fetch, patienceMs: 1000 }).read("a"), (error) => error === bailout);
-  assert.equal(fetch.mock.callCount(), 1);
+  for (const digest of ["DYNAMIC_SERVER_USAGE", "HANGING_PROMISE_REJECTION"]) {
+    const bailout = Object.assign(new Error("Dynamic server usage"), { digest });
+    const fetch = t.mock.fn(() => Promise.reject(bailout));
+    await assert.rejects(connect({ fetch, patienceMs: 1000 }).read("a"), (error) => error === bailout);
+    assert.equal(fetch.mock.callCount(), 1);
+  }
 });
 
 test("a server with a browser's globals still forbids caching", async (t) => {

@@ -44,3 +44,16 @@ test("a worker ends although its handler wraps the signal's reason", async () =>
   await connect().work("r", await streamOf(1, 2), handler, { signal: end.signal });
   assert.equal(jobs, 1);
 });
+
+test("a handler with yield finishes no job", async () => {
+  const name = await streamOf(1);
+  for (const handler of [function* (job) { yield job; }, async function* (job) { yield job; }]) {
+    const client = connect();
+    await assert.rejects(client.work("r", name, handler), /TypeError: the handler is a generator/);
+    await client.work("r", name, (job) => (client.drain(), handler(job)));
+    assert.match(client.warnings.join(), /has failed: TypeError: the handler is a generator/);
+  }
+  const [client, values] = [connect(), []];
+  await client.work("r", name, (job) => (client.drain(), values.push(...job.values)));
+  assert.deepEqual(values, [1]);
+});

@@ -43,7 +43,7 @@ test("odd values end no follower and no worker", async () => {
   const handled = [];
   await workOff(connect(), name, ({ values }) => handled.push(...values));
   for (const values of [handled, await followAll(direct, name), await valuesOf(name)]) {
-    assert.deepEqual([values[0], values[1], values[3]], [Infinity, 2 ** 53, "last"]);
+    assert.deepEqual([values[0], values[1], values[3]], [10n ** 4400n - 1n, 2n ** 53n + 1n, "last"]);
   }
 });
 

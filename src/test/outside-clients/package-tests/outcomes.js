@@ -219,7 +219,7 @@ test("an append to a closed stream has an error class of its own", async () => {
 
 test("a value that JSON would empty is refused", async () => {
   const name = await streamOf();
-  const values = [NaN, -Infinity, Object(NaN), 1n, Symbol(), new Map([[1, 2]]), new Set([1]), new WeakMap(), new Date(NaN), /a/, new Error("a")];
+  const values = [NaN, -Infinity, Object(NaN), Symbol(), new Map([[1, 2]]), new Set([1]), new WeakMap(), new Date(NaN), /a/, new Error("a")];
   values.push(new URLSearchParams("a=1"), new Blob(["a"]), Promise.resolve(1), [1].values(), [() => 1], runInNewContext("new Map([[1, 2]])"));
   if (process.versions.bun) values.splice(values.findIndex((value) => value instanceof URLSearchParams), 1); // there it has toJSON
   for (const value of values) {
@@ -243,6 +243,31 @@ test("what keeps its meaning in JSON is stored", async () => {
   const values = [new Date(0), { note: undefined }, [undefined], new Order(), new Ping(), money, new URL("http://127.0.0.1/"), { data: Buffer.from("a") }];
   values.push(Object.create(null), Object("a"), Object(1), null, -0, 2 ** 60, "", { "": [] });
   assert.deepEqual(await valuesOf(await streamOf(...values)), JSON.parse(JSON.stringify(values)));
+});
+
+test("an integer that a number would change is a bigint, in each kind of page", async () => {
+  const [id, name] = [1234567890123456789n, await streamOf()];
+  const texts = [`${id}`, `a: ${id}`, `\\", ${id}, "`, "\\"];
+  const values = [{ id, texts, [id]: [[-id]] }, 2n ** 53n + 1n, 10n ** 21n, JSON.parse('{"__proto__":1}'), 2 ** 53, 2 ** 60, 1e21, 0.12345678901234566, 9123456789012345e30];
+  await direct.appendAll(name, values);
+  const producer = direct.producer(name);
+  await Promise.all([producer.send({ id }), producer.send(7n), producer.close()]);
+  const spaced = await fetch(`${NODE}/v1/stream/${name}`, { method: "POST", headers: { Authorization: `Bearer ${TOKEN}`, "Content-Type": "application/json" }, body: `{"__proto__":\n${id}}` });
+  assert.equal(spaced.status, 204);
+  await direct.closeStream(name);
+  const expected = [...values, { id }, 7, Object.fromEntries([["__proto__", id]])];
+  assert.deepEqual(await valuesOf(name), expected);
+  const [followed, worked, client] = [[], [], connect()];
+  for await (const page of direct.follow(name)) followed.push(...page.values);
+  await client.work("r", name, (job) => (worked.push(...job.values), client.drain()), { limit: 10 });
+  assert.deepEqual([followed, worked], [expected, expected]);
+});
+
+test("appendAll refuses one value in place of several", async () => {
+  const name = await streamOf();
+  for (const value of [{ item: "book" }, "ab", new Uint8Array(2), new Map([["a", 1]]), 7, (async function* () {})()]) await assert.rejects(direct.appendAll(name, value), /TypeError: .*use append/);
+  await direct.appendAll(name, new Set(["book"]));
+  assert.deepEqual(await valuesOf(name), ["book"]);
 });
 
 test("a key counts, or is refused with its cause", async () => {

@@ -56,10 +56,22 @@ test("copies from one snapshot lose no append in a stream that is new to both", 
   await first.append(name, 1);
   random.mock.mockImplementation((array) => array.fill(8)); // in the same millisecond
   await second.append(name, 2);
-  await assert.rejects(first.append(name, "fenced"), { name: "ReplogError", status: 403 });
-  now += 1;
-  await first.append(name, 3);
-  assert.deepEqual([await valuesOf(name), idsOf(requests).length], [[1, 2, 3], 1]);
+  await first.append(name, 3); // is fenced, and takes a new id
+  await second.append(name, 4);
+  await first.append("elsewhere/after", 5);
+  const [shared, own] = idsOf(requests);
+  assert.deepEqual(requests.slice(-4).map(({ headers }) => headers["producer-id"]), [shared, own, shared, shared]);
+  assert.deepEqual(await valuesOf(name), [1, 2, 3, 4]);
+});
+
+test("a copy whose number is taken says so, and goes on with a new id", async (t) => {
+  const [name, first, second] = [await streamOf(), connect(), connect()];
+  const random = t.mock.method(crypto, "getRandomValues", (array) => array.fill(7));
+  await first.append(name, 1);
+  random.mock.mockImplementation((array) => array.fill(random.mock.callCount() === 1 ? 7 : 8));
+  await assert.rejects(second.append(name, "dropped"), { ...UNKNOWN, message: /snapshot/ });
+  for (const [number, client] of [second, first, second, first].entries()) await client.append(name, number + 2);
+  assert.deepEqual(await valuesOf(name), [1, 2, 3, 4, 5]);
 });
 
 test("epochs rise and stay in range whatever the clock does", async (t) => {

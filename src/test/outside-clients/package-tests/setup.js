@@ -31,12 +31,29 @@ test("outside a page, a path is no URL", () => {
   assert.equal(new Client({ urls: "log:8080/a/" }).url, "http://log:8080/a");
 });
 
-test("url counts as urls, and another name gets a warning", async (t) => {
+test("url counts as urls, and another name is refused", async (t) => {
   const [name, { url, requests }] = [await streamOf(1), await relay(t)];
   assert.deepEqual((await connect({ url }).read(name)).values, [1]);
   assert.equal(requests.length, 1);
-  assert.deepEqual(connect({ baseUrl: url }).warnings, [`the client has no option baseUrl; without the option urls, it uses ${NODE}`]);
-  assert.deepEqual(connect({ urls: url, debug: true }).warnings, []);
+  for (const options of [{ baseUrl: url }, { urls: url, patience: 5 }]) assert.throws(() => connect(options), /TypeError: the client has no option (baseUrl|patience);/);
+});
+
+test("every call names an unknown option, and sends nothing", async (t) => {
+  const { url, requests } = await relay(t);
+  const client = connect({ urls: url });
+  const calls = { create: ["a"], append: ["a", 1], appendAll: ["a", [1]], producer: ["a"], read: ["a", "-1"], listStreams: ["a"], cut: ["a", "-1"] };
+  Object.assign(calls, { closeStream: ["a"], delete: ["a"], follow: ["a"], work: ["r", "a", () => {}], appendMessage: ["a"], readMessages: [1] });
+  const methods = Object.getOwnPropertyNames(Client.prototype).filter((name) => !["constructor", "url", "drain"].includes(name));
+  assert.deepEqual(Object.keys(calls).sort(), methods.sort());
+  const all = Object.entries(calls).map(([name, args]) => [name, (options) => client[name](...args, options)]);
+  for (const name of ["flush", "close"]) all.push([name, (options) => client.producer("a", { create: true })[name](options)]);
+  for (const [name, call] of [...all, ["signToken", (options) => signToken("secret", "a", options)]]) {
+    const begin = async (options) => (await call(options)).next();
+    await assert.rejects(begin({ ttl: 3600 }), { name: "TypeError", message: new RegExp(`^${name} has no option ttl;`) });
+    await assert.rejects(begin(AbortSignal.abort()), { name: "TypeError", message: /has got \[object AbortSignal\]/ });
+  }
+  await assert.rejects(client.listStreams({ prefix: "a" }).next(), TypeError);
+  assert.deepEqual(requests, []);
 });
 
 test("a token file may be saved as for the commands", async (t) => {

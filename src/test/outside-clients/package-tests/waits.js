@@ -127,7 +127,7 @@ test("a signal stops a worker's job, releases it, and lets the process end", asy
     const [client, end] = [new Client({ onWarning() {} }), new AbortController()];
     const options = { signal: end.signal, leaseMs: 3_600_000 };
     const hold = (job) => new Promise((stop) => (job.signal.addEventListener("abort", stop), end.abort()));
-    const follow = async () => { for await (const page of client.follow({ "${name}": "now" }, options)); };
+    const follow = async () => { for await (const page of client.follow({ "${name}": "now" }, { signal: end.signal })); };
     await Promise.all([follow(), client.work("r", "${name}", hold, options)]);
     await client.work("r", "${name}", (job) => (console.log(job.attempt), client.drain()));`;
   assert.equal(await node(project(t, { "main.mjs": source }), ["main.mjs"]), "1");

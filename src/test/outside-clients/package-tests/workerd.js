@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, readdirSync } from "node:fs";
 import { createInterface } from "node:readline";
-import { test } from "node:test";
+import { describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import workerd from "workerd";
 import { LIBRARIES, TOKEN, eventually, never, project, relay, streamOf, valuesOf } from "./support.js";
@@ -18,6 +18,9 @@ const workerOf = (url) => `
   const warnings = [];
   const client = new Client({ urls: "${url}", onWarning: (text) => warnings.push(text), token: () => pause(tokenCalls++ === 0 && globalThis.isTokenSlow ? 60_000 : 20).then(() => "${TOKEN}") });
   let shared;
+  /** Stands for the limit of Cloudflare's free plan, which workerd lacks. */
+  const limited = (left) => new Client({ urls: "${url}", token: "${TOKEN}", fetch: (...args) => (left-- > 0 ? fetch(...args) : Promise.reject(new Error("Too many subrequests."))) });
+  const outcomeOf = (call) => call.then(() => "stored", (error) => error.name + ": " + error.message);
   const actions = {
     append: (name, value) => client.append(name, value),
     later: (name, value, context) => context.waitUntil(client.append(name, value)),
@@ -31,6 +34,20 @@ const workerOf = (url) => `
       await producer.close();
     },
     share: (name, value) => (shared ??= client.producer(name)).send(value).then(() => pause(300)),
+    answer: async (name, tokens) => {
+      const own = limited(50);
+      const producer = own.producer(name);
+      for (const token of tokens) await producer.send(token).then(() => pause(20));
+      await own.closeStream(name);
+    },
+    beyondLimit: (name, values) => Promise.all(values.map((value, left) => outcomeOf(limited(left).append(name, value)))),
+    outage: (name) => {
+      const options = { urls: "${url}", token: "${TOKEN}", onWarning: () => {} };
+      const [brief, patient] = [new Client(options), new Client({ ...options, patienceMs: 60_000 })];
+      const producer = brief.producer(name + "/producer");
+      const calls = [brief.append(name, "lost"), producer.send("lost").then(() => producer.close()), brief.appendMessage("lost")];
+      return Promise.all([...calls, patient.append(name, "late")].map(outcomeOf));
+    },
     flush: () => shared.flush(),
     warnings: () => warnings,
   };
@@ -41,9 +58,10 @@ const workerOf = (url) => `
     },
   };`;
 
-/** Starts a worker behind a relay, which holds each append of "lost" for ever. Returns a function that sends the worker a request. */
+/** Starts a worker behind a relay, which treats some values in their own way. Returns a function that sends the worker a request. */
 async function start(t, date) {
-  const { url, requests } = await relay(t, ({ body }) => (body.includes("lost") ? never() : sleep(body.includes("slow") ? 3000 : 10)));
+  const fates = { lost: never, dropped: () => "drop", slow: () => sleep(3000), late: () => sleep(27_000) };
+  const { url, requests } = await relay(t, ({ body }) => Object.entries(fates).find(([value]) => body.includes(`"${value}"`))?.[1]() ?? sleep(10));
   const files = { "worker.js": workerOf(url) };
   for (const file of readdirSync(`${LIBRARIES}/replog/dist`).filter((one) => one.endsWith(".js"))) files[file] = readFileSync(`${LIBRARIES}/replog/dist/${file}`);
   const modules = Object.keys(files).map((file) => `(name = "${file}", esModule = embed "${file}")`);
@@ -61,7 +79,7 @@ async function start(t, date) {
   t.after(() => (child.kill("SIGKILL"), exit));
   const [line] = await Promise.race([once(createInterface(child.stdio[3]), "line"), exit.then(() => assert.fail("workerd has not started"))]);
   const ask = async (...call) => {
-    const response = await fetch(`http://127.0.0.1:${JSON.parse(line).port}`, { method: "POST", body: JSON.stringify(call), signal: AbortSignal.timeout(40_000) });
+    const response = await fetch(`http://127.0.0.1:${JSON.parse(line).port}`, { method: "POST", body: JSON.stringify(call), signal: AbortSignal.timeout(60_000) });
     assert.equal(response.status, 200);
     return response.json();
   };
@@ -120,4 +138,26 @@ test("writes to other streams remove the producer of an ended request, but no ca
   await eventually(async () => (await sleep(200), await ask("append", other, 1), (await ask("warnings")).length > 0));
   assert.deepEqual([await producing, await valuesOf(slow)], [null, ["slow", "slow"]]);
   assert.match((await ask("warnings")).join("\n"), new RegExp(`^${name}: .*a request has ended before its values were stored.*$`));
+});
+
+describe("Cloudflare's limits", { concurrency: true }, () => {
+  test("the 300 tokens of an answer need fewer than 50 requests", async (t) => {
+    const [ask, name] = [await start(t, "2026-12-01"), await streamOf()];
+    assert.deepEqual([await ask("answer", name, range(300)), await valuesOf(name)], [null, range(300)]);
+  });
+
+  test("too many subrequests end a write at once, and it is unsent unless an earlier attempt is in doubt", async (t) => {
+    const [ask, name] = [await start(t, "2026-12-01"), await streamOf()];
+    const [unsent, unknown] = await ask("beyondLimit", name, ["unsent", "dropped"]);
+    assert.match(unsent, /^ReplogError: .*Too many subrequests/);
+    assert.match(unknown, /^OutcomeUnknownError: .*Too many subrequests/);
+    assert.equal(ask.requests.length, 1);
+  });
+
+  test("a write fails within the 30 s of waitUntil, also in a silent attempt, unless the client has its own patience", async (t) => {
+    const [ask, name] = [await start(t, "2026-12-01"), await streamOf()];
+    const [silent, batch, message, patient] = await ask("outage", name);
+    for (const outcome of [silent, batch, message]) assert.match(outcome, /^OutcomeUnknownError: .*has taken 25 s/);
+    assert.deepEqual([patient, await valuesOf(name)], ["stored", ["late"]]);
+  });
 });

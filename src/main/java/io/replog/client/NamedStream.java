@@ -351,14 +351,21 @@ public final class NamedStream {
   @Nullable String produce(String contentType, byte[] data, String id, long seq, String confirmed)
       throws ClientException {
     String[] expected = {""};
+    // a stream that has forgotten the producer refuses every number but 0
+    Retries.Call call = retries.call(seq == 0 ? Kind.KEYED_WRITE : Kind.REPEATABLE_WRITE);
     try {
-      return retries.send(
-          // a stream that has forgotten the producer refuses every number but 0
-          seq == 0 ? Kind.KEYED_WRITE : Kind.REPEATABLE_WRITE,
+      return call.send(
           node -> {
             HttpResponse<InputStream> head = postAs(node, id, seq, contentType, "", data);
             expected[0] = seq == 0 ? "" : header(head, "Producer-Expected-Seq");
-            return answer(node, head).page.nextOffset();
+            String offset = answer(node, head).page.nextOffset();
+            if (head.statusCode() == 204 && !call.isInDoubt()) {
+              throw LostAnswerException.unknown(
+                  "the stream has had this append's number before. Either a proxy has sent the"
+                      + " request twice, or a copy of this process from the same snapshot has used"
+                      + " the number");
+            }
+            return offset;
           });
     } catch (ProblemException e) {
       if (expected[0].isEmpty()) {
@@ -386,7 +393,7 @@ public final class NamedStream {
    * @param isForgotten false if the stream remembers an earlier number of the producer
    * @throws ProblemException with status 410 if the stream no longer has this offset
    */
-  private void requireOffset(String confirmed, boolean isForgotten) throws ClientException {
+  void requireOffset(String confirmed, boolean isForgotten) throws ClientException {
     try {
       pageAt(confirmed);
     } catch (ProblemException e) {

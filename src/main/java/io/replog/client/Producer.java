@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
@@ -22,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  * <p>If a batch fails for good, so do all later items, because they would leave a hole in the
  * order. Futures complete in order on the producer's thread; their callbacks should not block. This
  * class is thread-safe.
+ *
+ * <p>Closing the client flushes the producer, and so does the end of the program, for at most 20 s.
  *
  * @param <T> an item
  * @param <R> the result for one item
@@ -38,7 +41,7 @@ public final class Producer<T, R> implements AutoCloseable {
   private final Condition changed = lock.newCondition();
   private final CountDownLatch ended = new CountDownLatch(1);
 
-  private final ReplogClient client;
+  private final OpenProducers open;
   private final Target<T, R> target;
   private final long bufferBytes;
   private final Thread sender;
@@ -95,10 +98,47 @@ public final class Producer<T, R> implements AutoCloseable {
     IntFunction<R> append(List<T> items, String key) throws ClientException;
   }
 
+  /** A wait for the items that the producer had at its start. */
+  final class Flush {
+    private final long wanted = accepted;
+
+    boolean endsWithin(Duration time) throws InterruptedException {
+      lock.lock();
+      try {
+        for (long nanos = TimeUnit.NANOSECONDS.convert(time); finished < wanted && nanos > 0; ) {
+          nanos = changed.awaitNanos(nanos);
+        }
+        return finished >= wanted;
+      } finally {
+        lock.unlock();
+      }
+    }
+
+    /** Returns null if these items are stored, or if a call has thrown their failure. */
+    @Nullable IllegalStateException loss(String why) {
+      lock.lock();
+      try {
+        if (failure != null) {
+          String text = "a producer has failed: " + failure.getLocalizedMessage();
+          return isFailureThrown ? null : new IllegalStateException(text, failure);
+        }
+        // a callback runs when its batch is stored
+        long unconfirmed = isSender() ? queue.size() : wanted - finished;
+        return unconfirmed <= 0
+            ? null
+            : new IllegalStateException(
+                "%s, and the last %d of a producer's %d items may be lost"
+                    .formatted(why, unconfirmed, wanted));
+      } finally {
+        lock.unlock();
+      }
+    }
+  }
+
   private record Pending<T, R>(T item, long bytes, CompletableFuture<R> result) {}
 
   private Producer(ReplogClient client, Target<T, R> target, long bufferBytes) {
-    this.client = client;
+    this.open = client.producers();
     this.target = target;
     this.bufferBytes = bufferBytes;
     sender = Thread.ofPlatform().name("replog-producer").daemon(true).unstarted(this::run);
@@ -106,7 +146,9 @@ public final class Producer<T, R> implements AutoCloseable {
 
   static <T, R> Producer<T, R> start(ReplogClient client, Target<T, R> target, long bufferBytes) {
     Producer<T, R> producer = new Producer<>(client, target, bufferBytes);
-    client.onProducerStart(producer);
+    if (!producer.open.add(producer)) {
+      producer.onClientClosed();
+    }
     producer.sender.start();
     return producer;
   }
@@ -217,13 +259,23 @@ public final class Producer<T, R> implements AutoCloseable {
     }
   }
 
-  private boolean isSender() {
+  Flush beginFlush() {
+    lock.lock();
+    try {
+      return new Flush();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  boolean isSender() {
     return Thread.currentThread().equals(sender);
   }
 
   private void throwFailure() throws ClientException {
     if (failure != null) {
       isFailureThrown = true;
+      open.remove(this);
       if (failure instanceof ClientException cause) {
         throw cause;
       }
@@ -235,7 +287,11 @@ public final class Producer<T, R> implements AutoCloseable {
     try {
       sendBatches();
     } finally {
-      client.onProducerEnd(this);
+      if (failedBatch() == null) {
+        open.remove(this);
+      } else {
+        open.onFailure(this);
+      }
       ended.countDown();
     }
   }

@@ -42,6 +42,7 @@ public final class ReplogClient implements AutoCloseable {
   private static final String JSON = "application/json";
 
   private final CurrentCredentials credentials;
+  private final Membership membership;
   private final Transport transport;
   private final Limits limits;
   private final Map<URI, ReplogClient> others = new HashMap<>();
@@ -49,7 +50,7 @@ public final class ReplogClient implements AutoCloseable {
   private final NodeOrder nodeOrder = new NodeOrder();
   private final AtomicLong epoch = new AtomicLong();
   private final Set<URI> served = ConcurrentHashMap.newKeySet();
-  private final Set<Producer<?, ?>> producers = ConcurrentHashMap.newKeySet();
+  private final OpenProducers producers = new OpenProducers();
   private final SeenStreams seenStreams = new SeenStreams();
   private final Failover failover;
   private final Retries retries;
@@ -92,7 +93,7 @@ public final class ReplogClient implements AutoCloseable {
    */
   public ReplogClient(
       URI url, Limits limits, Credentials credentials, @Nullable Failover failover) {
-    this(url, limits, new CurrentCredentials(() -> credentials), failover);
+    this(url, limits, new CurrentCredentials(() -> credentials), failover, new Membership());
   }
 
   /** Like the constructor with a supplier and a failover, for one node and the default limits. */
@@ -109,14 +110,19 @@ public final class ReplogClient implements AutoCloseable {
    */
   public ReplogClient(
       URI url, Limits limits, Supplier<Credentials> credentials, @Nullable Failover failover) {
-    this(url, limits, new CurrentCredentials(credentials), failover);
+    this(url, limits, new CurrentCredentials(credentials), failover, new Membership());
   }
 
   private ReplogClient(
-      URI url, Limits limits, CurrentCredentials credentials, @Nullable Failover failover) {
+      URI url,
+      Limits limits,
+      CurrentCredentials credentials,
+      @Nullable Failover failover,
+      Membership membership) {
+    this.membership = membership;
     this.credentials = credentials;
     this.limits = limits;
-    this.transport = new Transport(url, limits, credentials);
+    this.transport = new Transport(url, limits, credentials, membership);
     this.failover = failover == null ? Failover.DEFAULT : failover;
     this.retries = new Retries(this, failover);
     this.ownNode = new Retries(this, null);
@@ -150,12 +156,17 @@ public final class ReplogClient implements AutoCloseable {
    * could read the token.
    */
   public ReplogClient at(URI other) {
+    return at(other, new Membership());
+  }
+
+  private ReplogClient at(URI other, Membership shared) {
     boolean inPlainText = isHttps(url()) && !isHttps(other);
     return new ReplogClient(
         other,
         limits,
         credentials.restricted(all -> inPlainText ? new Credentials(null, all.tls()) : all),
-        null);
+        null,
+        shared);
   }
 
   /**
@@ -164,7 +175,11 @@ public final class ReplogClient implements AutoCloseable {
    */
   public ReplogClient atUnproven(URI other) {
     return new ReplogClient(
-        other, limits, credentials.restricted(all -> all.forUnproven(other)), null);
+        other,
+        limits,
+        credentials.restricted(all -> all.forUnproven(other)),
+        null,
+        new Membership());
   }
 
   static boolean isHttps(URI url) {
@@ -566,7 +581,7 @@ public final class ReplogClient implements AutoCloseable {
   /** Checks whether the node is ready. This method does not retry. */
   public Health health() throws ClientException {
     HttpResponse<InputStream> response =
-        transport.send(transport.request("/health/readiness", JSON), limits.answer());
+        transport.send(transport.request(Transport.READINESS, JSON), limits.answer());
     int status = response.statusCode();
     if (status != 200 && status != 503) {
       throw transport.errorFrom(response);
@@ -616,27 +631,31 @@ public final class ReplogClient implements AutoCloseable {
   }
 
   /**
-   * Closes the client. Running calls fail with {@link LostAnswerException}; the node may execute
-   * their requests nevertheless. Later calls fail with it too, but send nothing. The threads of its
-   * producers end, and their unsent items fail.
+   * Flushes the producers for at most one patience in all, and closes the client. An interrupt ends
+   * that wait, and in a producer's callback there is none. Running calls then fail with {@link
+   * LostAnswerException}; the node may execute their requests nevertheless. Later calls fail with
+   * it too, but send nothing.
+   *
+   * @throws IllegalStateException if items of a producer remain unconfirmed, or if it has a failure
+   *     that no call has thrown. That failure is the cause
    */
   @Override
-  public synchronized void close() {
+  public void close() {
+    producers.close(failover.patience(), this::closeConnections);
+  }
+
+  private synchronized void closeConnections() {
     closed.countDown();
     others.values().forEach(ReplogClient::close);
     transport.close();
-    producers.forEach(Producer::onClientClosed);
   }
 
-  synchronized void onProducerStart(Producer<?, ?> producer) {
-    producers.add(producer);
-    if (closed.getCount() == 0) {
-      producer.onClientClosed();
-    }
+  OpenProducers producers() {
+    return producers;
   }
 
-  void onProducerEnd(Producer<?, ?> producer) {
-    producers.remove(producer);
+  Membership membership() {
+    return membership;
   }
 
   SeenStreams seenStreams() {
@@ -647,7 +666,7 @@ public final class ReplogClient implements AutoCloseable {
   synchronized Transport transport(URI node) {
     return node.equals(url()) || closed.getCount() == 0
         ? transport
-        : others.computeIfAbsent(node, this::at).transport;
+        : others.computeIfAbsent(node, url -> at(url, membership)).transport;
   }
 
   /** Returns the highest epoch that this client's appends have met; 0 for none. */

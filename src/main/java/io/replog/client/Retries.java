@@ -181,8 +181,12 @@ final class Retries {
           if (e.isFinal()) {
             throw e;
           }
-          if (e instanceof ProblemException) {
+          if (e instanceof ProblemException refused) {
             client.onServed(node);
+            if (refused.problem().name().equals("other-cluster")
+                && client.membership().forgetUnlessNamedAt(urls)) {
+              continue;
+            }
           }
           if (kind == Kind.KEYED_WRITE && keySent == null && mayHaveSucceeded(e)) {
             keySent = began;

@@ -59,15 +59,33 @@ final class StreamBatches implements Producer.Target<byte[], String> {
   public IntFunction<String> append(List<byte[]> items, String key) throws ClientException {
     byte[] body = join(items);
     String offset = seq == 0 ? null : stream.produce(contentType, body, producerId, seq, confirmed);
-    if (offset == null) { // the stream does not know this producer yet, or has forgotten it
-      producerId = stream.givesUpWithin(MAX_MARKED_PATIENCE) ? MARK + key.replace("-", "") : key;
-      seq = 0;
-      offset = stream.produce(contentType, body, producerId, seq, confirmed);
-    }
+    String end = offset == null ? begin(body, key) : offset;
     seq++;
-    String end = Objects.requireNonNull(offset);
     confirmed = end;
     return index -> end;
+  }
+
+  /** Appends with a new id, because the stream does not know this producer, or has forgotten it. */
+  private String begin(byte[] body, String key) throws ClientException {
+    producerId = stream.givesUpWithin(MAX_MARKED_PATIENCE) ? MARK + key.replace("-", "") : key;
+    seq = 0;
+    String end =
+        Objects.requireNonNull(stream.produce(contentType, body, producerId, seq, confirmed));
+    try {
+      // every stream takes the number 0, also one that has lost the last batch since the check
+      if (!confirmed.equals(NamedStream.BEGINNING)) {
+        stream.requireOffset(confirmed, true);
+      }
+    } catch (ClientException e) {
+      var failure =
+          new LostAnswerException(
+              "the outcome is unknown: a batch is stored, but perhaps behind a gap: "
+                  + e.getMessage(),
+              e);
+      failure.setFinal(true);
+      throw failure;
+    }
+    return end;
   }
 
   /** The stream takes each element of an array as a message, also one that is an array itself. */

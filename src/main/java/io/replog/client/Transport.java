@@ -34,6 +34,8 @@ import org.jspecify.annotations.Nullable;
  * it: this takes a fifth of the CPU time that the server's HTTP client needs.
  */
 final class Transport implements AutoCloseable {
+  static final String READINESS = "/health/readiness";
+
   private static final int MAX_PROBLEM = 1 << 16;
 
   /** Longest response that is read at once, in bytes. A command starts with 48 MiB of heap. */
@@ -65,6 +67,7 @@ final class Transport implements AutoCloseable {
   private final Duration connectTimeout;
   private final Duration bodyTimeout;
   private final CurrentCredentials credentials;
+  private final Membership membership;
   private final HttpClient http;
   private volatile boolean isClosed;
 
@@ -72,10 +75,11 @@ final class Transport implements AutoCloseable {
   private final @Nullable ProxySelector proxies = ProxySelector.getDefault();
 
   Transport(URI url, Limits limits, Credentials credentials) {
-    this(url, limits, new CurrentCredentials(() -> credentials));
+    this(url, limits, new CurrentCredentials(() -> credentials), new Membership());
   }
 
-  Transport(URI url, Limits limits, CurrentCredentials credentials) {
+  Transport(URI url, Limits limits, CurrentCredentials credentials, Membership membership) {
+    this.membership = membership;
     this.url = url;
     this.base = url.toString().replaceFirst("/+$", "");
     this.connectTimeout = limits.connect();
@@ -96,7 +100,10 @@ final class Transport implements AutoCloseable {
   }
 
   HttpRequest.Builder request(String pathAndQuery, String accept) {
-    return HttpRequest.newBuilder(resolve(pathAndQuery)).header("Accept", accept);
+    var request = HttpRequest.newBuilder(resolve(pathAndQuery)).header("Accept", accept);
+    // the question about readiness means this node, whatever its cluster
+    String cluster = pathAndQuery.equals(READINESS) ? null : membership.nameFor(url);
+    return cluster == null ? request : request.header(Membership.HEADER, cluster);
   }
 
   /**
@@ -166,7 +173,9 @@ final class Transport implements AutoCloseable {
             ? plain
             : plain.copy().header("Authorization", "Bearer " + used.token());
     try (var call = new HttpCall(http, request.build())) {
-      return timeout == null ? call.awaitHead() : awaitHead(call, timeout);
+      var head = timeout == null ? call.awaitHead() : awaitHead(call, timeout);
+      head.headers().firstValue(Membership.HEADER).ifPresent(name -> membership.onNamed(url, name));
+      return head;
     } catch (HttpConnectTimeoutException e) {
       throw new UnreachableException(
           url, "no connection within " + connectTimeout.toSeconds() + " s" + atProxy(), e);

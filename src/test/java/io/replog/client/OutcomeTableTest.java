@@ -25,7 +25,7 @@ class OutcomeTableTest {
   Stream<DynamicTest> cases() throws IOException {
     Json table = Json.read(Files.readString(Path.of("src/test/resources/client-outcomes.json")));
     return table.objects("cases").stream()
-        .filter(one -> one.bool("browser") == null)
+        .filter(one -> one.bool("browser") == null && one.bool("hasEpochs") == null)
         .map(one -> DynamicTest.dynamicTest(one.text("name"), () -> play(table, one)));
   }
 

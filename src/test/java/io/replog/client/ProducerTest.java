@@ -67,18 +67,22 @@ class ProducerTest {
   }
 
   @Test
-  void closingTheClientEndsTheThreadsOfItsProducers() throws Exception {
+  void closingTheClientGivesUpAfterOnePatienceAndEndsTheThreadsOfItsProducers() throws Exception {
     node.answersOnce(new CompletableFuture<>(), 201, JSON, "{\"sequence\":1}");
     var before = Thread.getAllStackTraces().keySet();
-    var idle = client.stream("s").producer(JSON);
-    var busy = client.producer();
+    Failover brief = new Failover(Duration.ofMillis(50), List.of());
+    var impatient = new ReplogClient(node.url(), Limits.DEFAULT, Credentials.NONE, brief);
+    var idle = impatient.stream("s").producer(JSON);
+    var busy = impatient.producer();
     var unsent = busy.send("m");
     List<Thread> threads =
         Thread.getAllStackTraces().keySet().stream()
             .filter(one -> one.getName().equals("replog-producer") && !before.contains(one))
             .toList();
 
-    client.close();
+    assertThatThrownBy(impatient::close)
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContaining("the last 1 of a producer's 1 items may be lost");
 
     assertThat(threads).hasSizeGreaterThanOrEqualTo(2);
     for (Thread thread : threads) {
@@ -88,6 +92,39 @@ class ProducerTest {
     assertThatThrownBy(busy::close).isInstanceOf(LostAnswerException.class);
     assertThatThrownBy(() -> idle.send(new byte[] {'1'})).hasMessageContaining("client is closed");
     idle.close();
+    impatient.close();
+  }
+
+  @Test
+  void anInterruptEndsTheFlushOfAClosingClient() throws Exception {
+    node.answersOnce(new CompletableFuture<>(), 201, JSON, "{\"sequence\":1}");
+    var _ = client.producer().send("m");
+
+    Thread.currentThread().interrupt();
+    assertThatThrownBy(client::close).hasMessageContaining("may be lost");
+    assertThat(Thread.interrupted()).isTrue();
+  }
+
+  @Test
+  void aCallbackClosesTheClientWithoutAWait() throws Exception {
+    CompletableFuture<Void> due = new CompletableFuture<>();
+    node.answersOnce(due, 201, JSON, "{\"sequence\":1}");
+    var producer = client.producer();
+    var closed = producer.send("a").thenRun(client::close);
+    var unsent = producer.send("b".repeat(600_000)); // too long to share a batch
+    due.complete(null);
+
+    assertThatThrownBy(closed::get).hasMessageContaining("the last 1 of a producer's 2 items");
+    assertThatThrownBy(unsent::get).hasMessageContaining("client is closed");
+  }
+
+  @Test
+  void closingTheClientThrowsAFailureThatNoCallHasThrown() throws Exception {
+    node.answers(507, PROBLEM, "{\"title\":\"No room\"}");
+    var result = client.producer().send("a");
+    assertThatThrownBy(result::get).hasMessageContaining("No room");
+
+    assertThatThrownBy(client::close).hasCauseInstanceOf(ProblemException.class);
   }
 
   @Test
@@ -162,7 +199,7 @@ class ProducerTest {
     Map<String, String> forgotten = Map.of("Producer-Expected-Seq", "0");
     node.answers(200, JSON, "{}", end).answers(409, PROBLEM, "{}", forgotten);
     node.answers(200, JSON, "[]", end); // the stream still has the confirmed offset
-    node.answers(200, JSON, "{}", end).answers(504, PROBLEM, "{}");
+    node.answers(200, JSON, "{}", end).answers(200, JSON, "[]", end).answers(504, PROBLEM, "{}");
     node.answers(409, PROBLEM, "{}", forgotten);
     node.answers(200, JSON, "[]", Map.of("Stream-Next-Offset", "2")); // the stream has grown
     var producer = client.stream("s").producer("a/b");
@@ -174,7 +211,7 @@ class ProducerTest {
     assertThatThrownBy(producer::close).isInstanceOf(LostAnswerException.class);
     assertThat(node.requests())
         .map(request -> request.header("Producer-seq"))
-        .containsExactly("0", "1", "", "0", "1", "1", "");
+        .containsExactly("0", "1", "", "0", "", "1", "1", "");
   }
 
   @Test
@@ -237,9 +274,10 @@ class ProducerTest {
     node.answers(409, PROBLEM, "{}", Map.of("Producer-Expected-Seq", "0"));
     node.answers(410, PROBLEM, "{\"resumeOffset\":\"8\"}");
     node.answers(200, JSON, "{}", Map.of("Stream-Next-Offset", "9"));
+    node.answers(410, PROBLEM, "{\"resumeOffset\":\"8\"}");
 
     assertThat(producer.send(new byte[1]).get()).isEqualTo("9");
-    assertThat(node.requests()).map(one -> one.header("Producer-seq")).endsWith("1", "", "0");
+    assertThat(node.requests()).map(one -> one.header("Producer-seq")).endsWith("1", "", "0", "");
     producer.close();
   }
 
@@ -262,6 +300,7 @@ class ProducerTest {
       node.answers(409, PROBLEM, "{}", Map.of("Producer-Expected-Seq", "0"));
       node.answers(200, JSON, "[]", Map.of("Stream-Next-Offset", "6"));
       node.answers(200, JSON, "{}", Map.of("Stream-Next-Offset", "7"));
+      node.answers(200, JSON, "[]", Map.of("Stream-Next-Offset", "7"));
 
       assertThat(producer.send(new byte[1]).get()).isEqualTo("7");
     }

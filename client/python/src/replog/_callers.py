@@ -1,0 +1,34 @@
+"""Tells whether the calling code may wait for a producer."""
+
+import inspect
+import logging
+import threading
+from contextvars import ContextVar
+
+is_in_sender = ContextVar("is_in_sender", default=False)
+"""Is true in a producer's sender, and in the token function and the logging handlers that the sender calls."""
+
+# A logging handler may send to a producer. Each request of that producer would then cause a record, and so the next
+# request. The sender would also wait for the handler's lock, while the handler waits for the sender.
+for _logger in "httpx", "httpcore.connection", "httpcore.http11", "httpcore.proxy", "httpcore.socks":
+    logging.getLogger(_logger).addFilter(lambda _: not is_in_sender.get())
+
+
+def may_wait_for_senders() -> bool:
+    """A sender cannot wait for itself, and a signal handler may have interrupted a call that the sender needs."""
+    return not is_in_sender.get() and not _is_in_signal_handler()
+
+
+def _is_in_signal_handler() -> bool:
+    """Python passes a signal handler the frame that the signal has interrupted, which is the handler's caller."""
+    frame = inspect.currentframe() if threading.current_thread() is threading.main_thread() else None
+    while frame and (caller := frame.f_back):
+        if frame.f_code.co_argcount or frame.f_code.co_flags & inspect.CO_VARARGS:
+            names, rest, _, values = inspect.getargvalues(frame)
+            arguments = [values.get(name) for name in names]
+            if rest and isinstance(values.get(rest), tuple):
+                arguments += values[rest]
+            if any(argument is caller for argument in arguments):
+                return True
+        frame = caller
+    return False

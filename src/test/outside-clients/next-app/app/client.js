@@ -1,0 +1,3 @@
+import { Client } from "replog";
+
+export const client = new Client();

@@ -1,0 +1,5 @@
+import { client } from "../client.js";
+
+export async function POST(request) {
+  return Response.json(await client.append("greetings", await request.json()));
+}

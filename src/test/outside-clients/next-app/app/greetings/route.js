@@ -1,0 +1,5 @@
+import { client } from "../client.js";
+
+export async function GET() {
+  return Response.json((await client.read("greetings")).values);
+}

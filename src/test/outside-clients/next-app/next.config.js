@@ -1,0 +1,2 @@
+// A new app has Cache Components.
+export default { cacheComponents: true, partialPrefetching: true };

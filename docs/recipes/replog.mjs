@@ -42,7 +42,7 @@ export class Replog {
       entry = again;
     }
     if (entry.satisfied) return sequence;
-    const path = `/messages?concern=majority&from=${sequence}&atLeast=${sequence}&limit=1&wait=10000`;
+    const path = `/messages?show=entries&concern=majority&from=${sequence}&atLeast=${sequence}&limit=1&wait=10000`;
     try {
       const committed = JSON.parse(await this.#send(path, 'application/x-ndjson', undefined, isLate));
       if (committed.epoch === entry.epoch) return sequence;
@@ -54,7 +54,7 @@ export class Replog {
   }
 
   /**
-   * Yields each committed record after the cursor, once and in order, and waits for new ones.
+   * Yields each committed message after the cursor, once and in order, and waits for new ones.
    * @param {string} [cursor]
    * @returns {AsyncGenerator<LogRecord>}
    */
@@ -62,7 +62,12 @@ export class Replog {
     for (;;) {
       const after = cursor ? `&after=${cursor}` : '';
       const lines = await this.#send(`/messages?concern=majority&limit=100&wait=10000${after}`, 'application/x-ndjson');
-      if (!lines) this.#nextNode(); // this one may be cut off from the others
+      if (!lines) {
+        // the cursor of an empty list stays ahead of retention
+        const page = JSON.parse(await this.#send(`/messages?concern=majority&limit=1${after}`, 'application/json'));
+        if (page.messages.length === 0) cursor = page.cursor ?? cursor;
+        this.#nextNode(); // this one may be cut off from the others
+      }
       const whole = lines.slice(0, lines.lastIndexOf('\n') + 1); // Node.js may not notice that a response was cut
       for (const line of whole.split('\n').filter(Boolean)) {
         const record = JSON.parse(line);

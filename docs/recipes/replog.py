@@ -58,7 +58,7 @@ class Replog:
                 entry = again
         if entry.get("satisfied"):
             return sequence
-        path = f"/messages?concern=majority&from={sequence}&atLeast={sequence}&limit=1&wait=10000"
+        path = f"/messages?show=entries&concern=majority&from={sequence}&atLeast={sequence}&limit=1&wait=10000"
         unknown = Unknown(f"the message had got the sequence {sequence}, and may be stored")
         try:
             committed = json.loads(self._send(path, "application/x-ndjson", None, is_late))
@@ -71,11 +71,14 @@ class Replog:
         raise unknown
 
     def follow(self, cursor: str | None = None) -> Iterator[dict[str, Any]]:
-        """Yields each committed record after the cursor, once and in order, and waits for new ones."""
+        """Yields each committed message after the cursor, once and in order, and waits for new ones."""
         while True:
             after = f"&after={cursor}" if cursor else ""
             lines = self._send(f"/messages?concern=majority&limit=100&wait=10000{after}", "application/x-ndjson")
             if not lines:
+                # the cursor of an empty list stays ahead of retention
+                page = json.loads(self._send(f"/messages?concern=majority&limit=1{after}", "application/json"))
+                cursor = cursor if page["messages"] else page["cursor"] or cursor
                 self._next_node()  # this one may be cut off from the others
             for line in lines.splitlines():
                 record = json.loads(line)

@@ -82,7 +82,7 @@ def restore(cluster: Cluster, load: Load) -> str:
     last = max(sequence for _, _, sequence in load.answered())
 
     def records() -> list[Json] | None:
-        found = [json.loads(line) for line in cluster.fetch("/messages?from=1", "application/x-ndjson").splitlines()]
+        found = [json.loads(line) for line in cluster.fetch("/messages?from=1&show=entries", "application/x-ndjson").splitlines()]
         return found[:last] if len(found) >= last else None
 
     before = until(f"the log has {last}", 60, records)
@@ -109,7 +109,7 @@ def restore(cluster: Cluster, load: Load) -> str:
     load.await_readers(produced)
     if until(f"the restored log has {last}", 60, records) != before:
         raise Failed("the restored entries differ")
-    page = until("an old cursor continues", 30, lambda: json.loads(cluster.fetch(f"/messages?after={before[-2]['cursor']}&limit=1")))
+    page = until("an old cursor continues", 30, lambda: json.loads(cluster.fetch(f"/messages?after={before[-2]['cursor']}&limit=1&show=entries")))
     if page["cursor"] != before[-1]["cursor"]:
         raise Failed(f"after {before[-2]['cursor']} comes {page}")
     cluster.helm("upgrade", str(CHART), "--reuse-values", "--set", "restore.url=,master.replicaCount=2")

@@ -114,6 +114,6 @@ class Load:
         return len(answered)
 
     def read(self, target: str, last: int) -> list[str | None] | None:
-        page = json.loads(self.cluster.replog(target, "read", "--sparse", "--concern", "majority", "--output", "json"))
+        page = json.loads(self.cluster.replog(target, "read", "--show", "messages", "--concern", "majority", "--output", "json"))
         log = dict(zip(page["sequences"], page["messages"]))
         return [log.get(sequence) for sequence in range(1, max(log) + 1)] if max(log, default=0) >= last else None

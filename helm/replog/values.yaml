@@ -182,11 +182,6 @@ compaction:
   # -- Free the disk space of deleted streams, even behind older live data.
   enabled: false
 
-messages:
-  # -- What `GET /messages` lists as JSON by default: `messages` leaves out the entries of streams and of compaction,
-  # and passes over holes. Empty: `entries`
-  show: ""
-
 streams:
   # -- While the table of streams is over three quarters full, the master forgets the keys and producers that have been
   # idle for this long: `10m`, from `1s` to `1h`. Empty: `never`

@@ -56,7 +56,7 @@ async function pollPart<T>(cluster: Cluster, stream: string, offset: string, cal
 
 export async function* readMessages(cluster: Cluster, from: number | undefined, concern: string, signal?: AbortSignal): AsyncGenerator<Message, void> {
   const get = <T>(type: string, limit: number, parse: (answer: Answer) => T) =>
-    cluster.send("GET", "/messages", { query: { from, concern, limit, sparse: "true" }, headers: { Accept: type }, lane: "reads", signal }, parse);
+    cluster.send("GET", "/messages", { query: { from, concern, limit, show: "messages" }, headers: { Accept: type }, lane: "reads", signal }, parse);
   const isAtEnd = () => get("application/json", 1, (answer) => documentOf<{ messages: unknown[] }>(answer, "messages").messages.length === 0);
   for (;;) {
     const [messages, isWhole] = await get("application/x-ndjson", 256, (answer) => [messagesOf(answer), !mayBeCut(answer)] as const);

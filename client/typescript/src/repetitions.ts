@@ -77,7 +77,7 @@ export class Repetitions {
 
   /** Returns nothing while the sequence is not committed. Throws if its entry leaves the outcome open. */
   async #fate({ sequence, epoch }: Entry, signal?: AbortSignal): Promise<"stored" | "replaced" | undefined> {
-    const call: Call = { query: { from: sequence, limit: 1, concern: "linearizable" }, headers: { Accept: "application/x-ndjson" }, lane: "reads", signal };
+    const call: Call = { query: { from: sequence, limit: 1, concern: "linearizable", show: "entries" }, headers: { Accept: "application/x-ndjson" }, lane: "reads", signal };
     const text = `the outcome is unknown: the master has forgotten the key, and entry ${sequence} may be the message`;
     const parse = ({ body }: Answer) => (body.length > 0 ? fromJson<Entry>(body) : undefined);
     const entry = await this.#cluster.send("GET", "/messages", call, parse).catch((cause: unknown) => {

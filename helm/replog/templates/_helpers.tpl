@@ -134,9 +134,6 @@ default
 {{- if and ($.Values.compaction).enabled (eq .name "REPLOG_COMPACTION_ENABLED") -}}
 {{- fail "compaction.enabled: extraEnv also sets REPLOG_COMPACTION_ENABLED; remove one of them" -}}
 {{- end -}}
-{{- if and ($.Values.messages).show (eq .name "REPLOG_MESSAGES_SHOW") -}}
-{{- fail "messages.show: extraEnv also sets REPLOG_MESSAGES_SHOW; remove one of them" -}}
-{{- end -}}
 {{- if and ($.Values.streams).producerAge (eq .name "REPLOG_STREAMS_PRODUCER_AGE") -}}
 {{- fail "streams.producerAge: extraEnv also sets REPLOG_STREAMS_PRODUCER_AGE; remove one of them" -}}
 {{- end -}}
@@ -457,10 +454,6 @@ a namespace such as "tools" it is also a public domain, whose owner could reach 
 {{- if (.Values.compaction).enabled }}
 - name: REPLOG_COMPACTION_ENABLED
   value: "true"
-{{- end }}
-{{- with (.Values.messages).show }}
-- name: REPLOG_MESSAGES_SHOW
-  value: {{ quote . }}
 {{- end }}
 {{- with (.Values.streams).producerAge }}
 - name: REPLOG_STREAMS_PRODUCER_AGE

@@ -126,7 +126,7 @@ paths:
         - name: Prefer
           in: header
           description: >-
-            return=representation adds the whole list, as the setting replog.messages.show selects it. With
+            return=representation adds the list of all messages. With
             return=minimal a 201 has only the sequence fields of its schema,
             so a generated client that checks required fields must not send it
           schema: {type: string}
@@ -277,7 +277,8 @@ paths:
         - {name: limit, in: query, schema: {type: integer, format: int64, minimum: 1}}
         - name: concern
           in: query
-          schema: {type: string, enum: [local, majority, linearizable], default: local}
+          description: The default is majority with from or since, and otherwise local
+          schema: {type: string, enum: [local, majority, linearizable]}
         - name: wait
           in: query
           description: >-
@@ -290,16 +291,15 @@ paths:
           schema: {type: integer, format: int64, minimum: 1}
         - name: sparse
           in: query
-          description: Pass over the stream entries that compaction has removed
+          description: With show=entries, pass over the stream entries that compaction has removed
           schema: {type: boolean, default: false}
         - &show
           name: show
           in: query
           description: >-
-            messages leaves out the entries of streams and of compaction, and passes over holes; limit,
-            last and wait then count only messages. The default is entries; for a JSON list, it is the
-            node's setting replog.messages.show
-          schema: {type: string, enum: [entries, messages]}
+            entries also shows the raw entries of streams and of compaction, which limit, last and wait
+            then count too. Below the role operate, their text is empty
+          schema: {type: string, enum: [entries, messages], default: messages}
         - name: Last-Event-ID
           in: header
           description: Resumes a tail behind this cursor, or behind this sequence
@@ -365,7 +365,9 @@ paths:
         - {$ref: "#/components/parameters/Sequence"}
       responses:
         "200":
-          description: The entry; copies and timeline on the active master while they are remembered
+          description: >-
+            The entry; copies and timeline on the active master while they are remembered. Below the role
+            operate, an entry of a stream or of compaction has an empty message
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Record"}
@@ -393,7 +395,8 @@ paths:
       summary: What shows, without any node, that an entry is certified
       description: >-
         On the active master, where the nodes have keys. It has all that the entry's hash is made
-        of, and the signatures of enough nodes. `replog verify-receipt` checks it.
+        of, and the signatures of enough nodes. `replog verify-receipt` checks it. The receipt for
+        an entry of a stream or of compaction needs the role operate.
       parameters:
         - {$ref: "#/components/parameters/Sequence"}
         - name: timeoutMs
@@ -2141,14 +2144,15 @@ components:
       required: [messages, from, next, cursor, last, committed]
       properties:
         messages: {type: array, items: {type: string}}
-        sequences: {type: array, items: {type: integer, format: int64}, description: "With sparse or show=messages, the sequence of each message"}
+        sequences: {type: array, items: {type: integer, format: int64}, description: "The sequence of each message, if the list has skipped an entry, or with sparse=true or show=messages"}
         from: {type: integer, format: int64}
         next: {type: integer, format: int64}
         cursor:
           type: [string, "null"]
           description: >-
             The position behind the last message, for after; null where the log has no entry before
-            next. With show=messages it never names a skipped entry, so next may lie further on
+            next. It names a skipped entry only once retention has taken every earlier message,
+            so next may lie further on
         last: {type: integer, format: int64}
         committed: {type: integer, format: int64}
       additionalProperties: false

@@ -53,10 +53,10 @@ async def read_messages(
     concern: Literal["local", "majority", "linearizable"] = "linearizable",
     deadline: float | None = None,
 ) -> AsyncIterator[Message]:
-    """Yields the log's entries from the sequence `start` to the end. The entries of streams are among them."""
+    """Yields the log's messages from the sequence `start` to the end."""
     end = until(deadline)
     while True:
-        query = {"from": start, "concern": concern, "limit": 256, "sparse": "true"}
+        query = {"from": start, "concern": concern, "limit": 256, "show": "messages"}
         request = Request("GET", "/messages", query, {"Accept": "application/x-ndjson"}, until=end)
         messages, is_whole = await cluster.send(request, lambda one: (_messages(one), is_framed(one)))
         if not messages and not is_whole:  # a proxy may have cut the response after its head; JSON shows its end

@@ -56,7 +56,7 @@ class Repetitions:
 
     async def _fate(self, sequence: int, epoch: int, end: float) -> Literal["stored", "replaced"] | None:
         """Returns None while the sequence is not committed. Raises if its entry leaves the outcome open."""
-        query: dict[str, str | int] = {"from": sequence, "limit": 1, "concern": "linearizable"}
+        query: dict[str, str | int] = {"from": sequence, "limit": 1, "concern": "linearizable", "show": "entries"}
         request = Request("GET", "/messages", query, {"Accept": "application/x-ndjson"}, until=end)
         text = f"the outcome is unknown: the master has forgotten the key, and entry {sequence} may be the message"
         try:

@@ -30,7 +30,7 @@ async function find(attempt, from) {
   let next = from;
   while (attempt.state === 'waiting' && attempt.sequence === null) {
     try {
-      const { body } = await ask(leader(), `messages?from=${next}&limit=100`, { headers: { Accept: 'application/x-ndjson' } });
+      const { body } = await ask(leader(), `messages?from=${next}&limit=100&show=messages`, { headers: { Accept: 'application/x-ndjson' } });
       for (const entry of body) {
         next = entry.sequence + 1;
         if (entry.key === attempt.key) found(attempt, entry);

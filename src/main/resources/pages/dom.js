@@ -90,6 +90,7 @@ function effects(kind, fields) {
 
 /** Shortens the text of an entry. That of a named stream becomes a label, the stream's name and the body. */
 export function entryText(text, isOfStream, most) {
+  if (isOfStream && text === '') return [h('em', { class: 'mute' }, 'stream or compaction')]; // below the role operate
   if (!isOfStream || !text.startsWith(STREAM_PREFIX)) return [short(text, most)];
   const [head] = text.split('\n', 1);
   const [kind, name, ...fields] = head.slice(STREAM_PREFIX.length).split(' ');

@@ -35,9 +35,12 @@ function keepOnly(log, first, last) {
   for (const sequence of log.ofStreams) if (!log.entries.has(sequence)) log.ofStreams.delete(sequence);
 }
 
+/** Below the role operate, the entry of a stream has an empty text. */
+const mayBeRaw = (text) => text === '' || text.startsWith(STREAM_PREFIX);
+
 /** Finds the entries of streams in a list: they are those that the node leaves out of its messages. */
 async function markStreams(id, log, { from, messages, sequences, last }) {
-  if (!messages.some((text) => text.startsWith(STREAM_PREFIX))) return;
+  if (!messages.some(mayBeRaw)) return;
   if (sequences.at(-1) > last - 3 * ROWS) { // older ones are not kept, and their next message may be far
     // for the cursor of an empty JSON list, the node would search its whole log
     const { body } = await ask(id, `messages?from=${from}&limit=${messages.length}&show=messages`, { headers: { Accept: 'application/x-ndjson' } });
@@ -105,7 +108,7 @@ async function follow(id) {
 
 /** Finds out whether a record of a node belongs to a named stream or to compaction. */
 export async function isOfStream(id, { sequence, key, message }) {
-  if (key !== undefined || !message.startsWith(STREAM_PREFIX)) return key === '';
+  if (key !== undefined || !mayBeRaw(message)) return key === '';
   const log = { ofStreams: new Set() };
   await markStreams(id, log, { from: sequence, messages: [message], sequences: [sequence], last: sequence });
   return log.ofStreams.has(sequence);
@@ -122,7 +125,7 @@ function cell(node, sequence) {
     const led = logs.get(leader())?.entries.get(sequence);
     const differs = led !== undefined && led !== text;
     return h('td', { class: `has${fresh ? ' fresh' : ''}${differs ? ' differs' : ''}` },
-      h('div', { class: 'text' }, differs && 'differs: ', text === '' ? h('em', {}, 'empty') : entryText(text, log.ofStreams.has(sequence), 80)));
+      h('div', { class: 'text' }, differs && 'differs: ', text === '' && !log.ofStreams.has(sequence) ? h('em', {}, 'empty') : entryText(text, log.ofStreams.has(sequence), 80)));
   }
   if (log?.failed) return h('td', { class: 'silent' }, 'does not answer');
   if (isLoading(log)) return h('td', { class: 'has' }, 'loading …');

@@ -57,7 +57,8 @@ public final class HoleCheck {
         return null;
       }
       String path =
-          "/messages?from=%s&limit=1&concern=linearizable".formatted(earlier.lastSequence());
+          "/messages?from=%s&limit=1&concern=linearizable&show=entries"
+              .formatted(earlier.lastSequence());
       try (RecordStream records = RecordStream.lines(node, path)) {
         LogRecord entry = records.nextLine();
         if (entry != null && entry.epoch() <= earlier.epoch()) {
@@ -97,7 +98,7 @@ public final class HoleCheck {
       return false;
     }
     String path =
-        "/messages?from=%1$s&atLeast=%1$s&limit=1&concern=majority"
+        "/messages?from=%1$s&atLeast=%1$s&limit=1&concern=majority&show=entries"
             .formatted(earlier.lastSequence());
     try {
       return retries.send(

@@ -54,7 +54,7 @@ final class LogFollower {
     this.call = retries.call(Retries.Kind.READ);
     this.from = from;
     this.since = since;
-    this.concern = concern;
+    this.concern = new Read(from, null, concern).concernAt(since);
     this.filter = filter;
     this.listener = listener;
   }
@@ -128,11 +128,15 @@ final class LogFollower {
           rewind(node, common);
           return true;
         }
-        LogRecord entry = stream.record(event.data());
-        if (!listener.onEntry(entry)) {
-          return false;
+        if (event.name().equals(RecordStream.POSITION)) {
+          cursor = event.data();
+        } else {
+          LogRecord entry = stream.record(event.data());
+          if (!listener.onEntry(entry)) {
+            return false;
+          }
+          remember(entry);
         }
-        remember(entry);
         event = nextEvent(stream, node);
       }
     } catch (ProblemException e) {

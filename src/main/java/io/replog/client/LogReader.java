@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and follows the log. At a hole that compaction has left, a read throws {@link
- * ProblemException} with status 410, unless the reader is {@link #sparse}. Thread-safe.
+ * Reads and follows the messages of the log, or with {@link #showEntries} all its entries.
+ * Thread-safe.
  */
 public final class LogReader {
   private static final int COPIED_AT_ONCE = 1 << 16;
@@ -30,8 +30,8 @@ public final class LogReader {
   }
 
   /**
-   * Returns a reader that passes over the stream entries that compaction has removed. It never
-   * passes over a message.
+   * Returns a reader that {@link #showEntries} lets pass over the stream entries that compaction
+   * has removed. It never passes over a message.
    */
   public LogReader sparse() {
     return new LogReader(client, retries, new ReadFilter(true, filter.show()));
@@ -39,15 +39,16 @@ public final class LogReader {
 
   /**
    * Returns a reader that leaves out the entries of streams and of compaction, and passes over
-   * holes. Limits count only messages.
+   * holes, as by default. Limits count only messages.
    */
   public LogReader showMessages() {
     return new LogReader(client, retries, new ReadFilter(filter.isSparse(), "messages"));
   }
 
   /**
-   * Returns a reader of all entries. It differs from the default only in {@link #copyTo}, on a node
-   * with {@code replog.messages.show}.
+   * Returns a reader that also gets the entries of streams and of compaction. Their text is empty
+   * below the role operate. At a hole, a read throws {@link ProblemException} with status 410,
+   * unless the reader is {@link #sparse}.
    */
   public LogReader showEntries() {
     return new LogReader(client, retries, new ReadFilter(filter.isSparse(), "entries"));
@@ -62,6 +63,7 @@ public final class LogReader {
   public void read(Read wanted, @Nullable Instant since, Consumer<LogRecord> each)
       throws ClientException {
     Read[] rest = {wanted};
+    String concern = wanted.concernAt(since);
     Retries.Call call = retries.call(Kind.READ);
     call.send(
         node -> {
@@ -72,7 +74,7 @@ public final class LogReader {
                 record = records.nextLine()) {
               each.accept(record);
               call.onProgress(Kind.READ);
-              Read remaining = rest[0].remainingAfter(record);
+              Read remaining = rest[0].remainingAfter(record, concern);
               if (remaining == null) {
                 break; // another program could send more entries than the limit
               }
@@ -88,10 +90,7 @@ public final class LogReader {
     copy(read.pathAndQuery(since, filter), out);
   }
 
-  /**
-   * Copies a JSON list that begins with the last entries. The node counts only those that the list
-   * shows, so with {@code replog.messages.show} it may begin before {@link #startOfLast}.
-   */
+  /** Copies a JSON list that begins with the last entries. */
   public void copyLastTo(long count, long limit, @Nullable String concern, PrintWriter out)
       throws ClientException {
     copy(pathOfLast(count, limit, concern), out);

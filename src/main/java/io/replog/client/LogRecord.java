@@ -20,7 +20,7 @@ public record LogRecord(
     @Nullable String cursor,
     String json) {
 
-  private static final Pattern CURSOR = Pattern.compile("[0-9]{1,18}-[0-9a-f]+");
+  static final Pattern CURSOR = Pattern.compile("[0-9]{1,18}-[0-9a-f]+");
 
   /** Parses a record. Returns null if a required member is missing, or the cursor is malformed. */
   static @Nullable LogRecord of(Json record, String json) {

@@ -91,7 +91,7 @@ final class PendingEntry {
   @Nullable Appended lookUp(Transport node) throws ClientException {
     // first the epoch, so that the read is of this epoch or a later one
     ActiveNode master = ActiveNode.behind(node, null);
-    String path = "/messages?from=" + first + "&limit=1&concern=linearizable";
+    String path = "/messages?from=" + first + "&limit=1&concern=linearizable&show=entries";
     try (RecordStream records = RecordStream.lines(node, path)) {
       LogRecord found = records.nextLine();
       if (found == null || found.epoch() != epoch) {

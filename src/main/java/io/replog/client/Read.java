@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param from the first sequence to read, from 1; 0: start at the first entry of the log
  * @param limit the maximum number of entries; null: no limit
- * @param concern {@code local}, {@code majority} or {@code linearizable}; null: the default of the
- *     node
+ * @param concern {@code local}, {@code majority} or {@code linearizable}; null: {@code majority}
+ *     for a read that begins at a sequence or a time, and otherwise {@code local}
  * @param after the cursor of the last entry that was read; the read continues after it and ignores
  *     {@code from}
  */
@@ -44,21 +44,24 @@ public record Read(
     if (concern != null) {
       query.add("concern=" + concern);
     }
-    if (!filter.parameters().isEmpty()) {
-      query.add(filter.parameters().substring(1));
-    }
-    return query.isEmpty() ? "/messages" : "/messages?" + String.join("&", query);
+    query.add(filter.parameters().substring(1));
+    return "/messages?" + String.join("&", query);
+  }
+
+  /** Returns the concern that a node gives this read, so that the read keeps it after a cursor. */
+  @Nullable String concernAt(@Nullable Instant since) {
+    return concern == null && after == null && (from > 0 || since != null) ? "majority" : concern;
   }
 
   /**
    * Returns the rest of this read after it has returned an entry. Returns null if the limit is
    * reached.
    */
-  @Nullable Read remainingAfter(LogRecord entry) {
+  @Nullable Read remainingAfter(LogRecord entry, @Nullable String withConcern) {
     if (limit != null && limit == 1) {
       return null;
     }
     return new Read(
-        entry.sequence() + 1, limit == null ? null : limit - 1, concern, entry.cursor());
+        entry.sequence() + 1, limit == null ? null : limit - 1, withConcern, entry.cursor());
   }
 }

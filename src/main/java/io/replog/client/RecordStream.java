@@ -16,6 +16,9 @@ final class RecordStream implements AutoCloseable {
    */
   private static final int MAX_LINE = 7 << 20;
 
+  /** The name of an {@link Event} that stands for an id without data. Its data is that cursor. */
+  static final String POSITION = "position";
+
   private final Transport transport;
   private final HttpResponse<InputStream> response;
   private final LineReader lines;
@@ -58,11 +61,12 @@ final class RecordStream implements AutoCloseable {
   }
 
   /**
-   * Returns the next event with data or comment between events, or null at the end. It ignores
-   * event ids, because the data contains them too.
+   * Returns the next event with data or comment between events, or null at the end. It ignores the
+   * id of an event with data, because the data contains it too.
    */
   @Nullable Event nextEvent() throws ClientException {
     String name = "";
+    String id = "";
     StringBuilder data = new StringBuilder();
     for (String line = line(); line != null; line = line()) {
       if (line.startsWith("data:")) {
@@ -70,6 +74,8 @@ final class RecordStream implements AutoCloseable {
         if (data.length() > MAX_LINE) {
           throw transport.badAnswer(response, "an event is longer than 7 MiB");
         }
+      } else if (line.startsWith("id:")) {
+        id = line.substring(3).strip();
       } else if (line.startsWith("event:")) {
         name = line.substring(6).strip();
       } else if (line.startsWith(":") && name.isEmpty() && data.isEmpty()) {
@@ -77,6 +83,8 @@ final class RecordStream implements AutoCloseable {
       } else if (line.isEmpty()) {
         if (!data.isEmpty()) {
           return new Event(name, data.toString(), false);
+        } else if (LogRecord.CURSOR.matcher(id).matches()) {
+          return new Event(POSITION, id, false);
         }
         name = "";
       }

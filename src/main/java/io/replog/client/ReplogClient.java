@@ -380,14 +380,17 @@ public final class ReplogClient implements AutoCloseable {
         (json, text) -> Appended.of(json, status == 201, replayed, text));
   }
 
-  /** Returns the reads of this client, which {@link LogReader#sparse} lets pass over holes. */
+  /**
+   * Returns the reads of this client, which show only messages without {@link
+   * LogReader#showEntries}.
+   */
   public LogReader log() {
-    return new LogReader(this, retries, ReadFilter.NONE);
+    return new LogReader(this, retries, ReadFilter.MESSAGES);
   }
 
   /**
-   * Reads entries and passes each to the consumer as soon as it arrives. If the connection is lost,
-   * the client reconnects and continues after the last received entry.
+   * Reads messages and passes each to the consumer as soon as it arrives. If the connection is
+   * lost, the client reconnects and continues after the last received entry.
    *
    * @throws ProblemException with status 409 if that entry was rolled back in the meantime
    */
@@ -422,13 +425,13 @@ public final class ReplogClient implements AutoCloseable {
   }
 
   /**
-   * Follows the log: passes existing and new entries to the listener until the listener returns
+   * Follows the log: passes existing and new messages to the listener until the listener returns
    * false. If the connection is lost after the first successful one, the client reconnects and
    * continues after the last received entry.
    *
    * @param from the first sequence; 0: start at the first entry of the log
    * @param concern {@code local} or {@code majority}; null: the default of the node
-   * @throws ProblemException with status 410 if entries that the listener has not received were
+   * @throws ProblemException with status 410 if messages that the listener has not received were
    *     trimmed
    */
   public void tail(long from, @Nullable String concern, TailListener listener)

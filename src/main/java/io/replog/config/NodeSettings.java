@@ -44,7 +44,6 @@ public record NodeSettings(
     Duration delay,
     @Nullable Long supervisedBy,
     Appends appends,
-    Messages messages,
     Streams streams,
     Detection detection,
     Replication replication,
@@ -124,15 +123,6 @@ public record NodeSettings(
                   + " or bytes before stays for at most three minutes. Must be the same on all"
                   + " nodes.")
           Duration deduplicationAge) {}
-
-  /** Reads of the log. */
-  public record Messages(
-      @Setting(name = "messages.show", byDefault = "entries")
-          @Doc(
-              "What a JSON list of the log shows if the request has no `show`. `messages` leaves"
-                  + " out the entries of streams and of compaction, and passes over holes. It never"
-                  + " applies to NDJSON or events. Give all nodes the same value.")
-          Show show) {}
 
   /** Named streams. */
   public record Streams(

@@ -153,8 +153,8 @@ public record Property<T>(
           .flag("--compaction", Scope.MASTER)
           .describedAs(
               "The active master frees the disk space of deleted streams, even behind older live"
-                  + " data. Once this has been on, the data has a newer format for good, and"
-                  + " `/messages` has holes. `false` then pauses it.");
+                  + " data. Once this has been on, the data has a newer format for good."
+                  + " `false` then pauses it.");
   public static final Property<Boolean> FAULTS =
       NODE.setting("faults.enabled", bool(), "false")
           .describedAs(
@@ -213,7 +213,6 @@ public record Property<T>(
     Map<String, List<Property<?>>> all = new LinkedHashMap<>();
     all.put("One node", NODE.rows());
     all.put("Appends", topic(List.of(), NodeSettings.Appends.class));
-    all.put("Reads", topic(List.of(), NodeSettings.Messages.class));
     all.put("Named streams", topic(List.of(), NodeSettings.Streams.class));
     all.put(
         "Between nodes",

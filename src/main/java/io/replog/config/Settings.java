@@ -184,7 +184,6 @@ public final class Settings {
         delay(id),
         find(Property.SUPERVISED_BY).orElse(null),
         group(NodeSettings.Appends.class),
-        group(NodeSettings.Messages.class),
         group(NodeSettings.Streams.class),
         detection(),
         replication(),

@@ -6,6 +6,7 @@ import io.replog.core.EntryCursor;
 import io.replog.core.Hash;
 import io.replog.storage.log.LogCursor;
 import io.replog.storage.log.LogRead;
+import io.replog.storage.log.RawRanges;
 import io.replog.storage.log.SegmentedLog;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -20,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A reader of {@link #onlyMessages} skips the entries of streams. Compaction forgets their
  * hashes, so its {@link #position} stays at the last message. If skipped entries are rolled back,
- * messages may take their place, so the reader then returns to that position.
+ * messages may take their place, so the reader returns to that position after every truncation. It
+ * does not read the entries that {@link RawRanges} knows.
  */
 public final class EntryReader {
   /** Bytes per disk read for a list of entries. */
@@ -72,6 +74,17 @@ public final class EntryReader {
   /** The {@link #position} of a reader of messages. */
   private @Nullable Cursor lastMessage;
 
+  /**
+   * Where the buffer has the hash of the last message; -1 once {@link #hashBeforeSkipped} and
+   * {@link #lastMessage} have it. A list so allocates nothing for each message.
+   */
+  private int messageHashAt = -1;
+
+  /** The log's generation before the last read that has succeeded; -1 before the first one. */
+  private long generation = -1;
+
+  private boolean hidesRawText;
+
   private boolean isPaused;
 
   /** True if {@link #toNextMessage} has found an entry that {@link #next} has yet to return. */
@@ -116,6 +129,7 @@ public final class EntryReader {
    */
   public @Nullable Cursor position(long visibleUpTo) {
     if (isOnlyMessages) {
+      rememberMessage();
       return lastMessage;
     }
     long last = sequence - 1;
@@ -146,6 +160,16 @@ public final class EntryReader {
   public EntryReader onlyMessages() {
     isOnlyMessages = true;
     return sparse(true);
+  }
+
+  /** Sets whether the client gets the entries of streams and of compaction without their text. */
+  public EntryReader hidingRawText(boolean hides) {
+    hidesRawText = hides;
+    return this;
+  }
+
+  public boolean hidesRawText() {
+    return hidesRawText;
   }
 
   /** Returns the {@link WholeLog#remoteReaders} while the reader is in the history, else null. */
@@ -211,7 +235,7 @@ public final class EntryReader {
     if (expectedHash == null && (needsCurrent || !entries.isAtEnd())) {
       expectedHash = Hash.read(ByteBuffer.wrap(entries.bytes(), entries.hashAt(), Hash.BYTES));
     }
-    entries.reset(EMPTY);
+    fill(EMPTY);
   }
 
   /**
@@ -257,6 +281,11 @@ public final class EntryReader {
         }
       }
       isPaused = isOnlyMessages && sequence != before;
+      if (isPaused && sequence > firstSkipped) {
+        rememberMessage();
+        log.rawRanges()
+            .note(new RawRanges.Range(firstSkipped, sequence - 1, hashBeforeSkipped), generation);
+      }
     } while (!isPaused && read(visibleUpTo));
     return null;
   }
@@ -272,6 +301,16 @@ public final class EntryReader {
       releaseBuffer(hasFoundMessage);
       return nextReach();
     };
+  }
+
+  /**
+   * Returns whether the next entry is known to be a message to show, so that it needs no search.
+   */
+  public boolean isBeforeMessage(long visibleUpTo) {
+    return notBeforeMillis == 0
+        && sequence == firstSkipped
+        && sequence <= visibleUpTo
+        && sequence >= Math.max(log.firstSequence(), log.rawRanges().onlyMessagesFrom());
   }
 
   /** Returns whether {@link #toNextMessage} has ended before a message. */
@@ -293,12 +332,19 @@ public final class EntryReader {
     return readsOldData() ? recent.withOldData() : recent;
   }
 
-  long firstSkipped() {
+  /** Returns the {@link SegmentedLog#generation} in which the entries so far have been checked. */
+  public long generation() {
+    return generation;
+  }
+
+  /** Returns the entry after the last message, or else the one at which the reader began. */
+  public long firstSkipped() {
     return firstSkipped;
   }
 
   /** Sets the {@link #position} of a reader of messages. No message may lie between the two. */
   void setPosition(Cursor message) {
+    rememberMessage();
     lastMessage = message;
   }
 
@@ -306,23 +352,35 @@ public final class EntryReader {
   private boolean noteMessage() {
     if (entries.isMessage()) {
       firstSkipped = sequence;
-      hashBeforeSkipped = Hash.read(ByteBuffer.wrap(entries.bytes(), entries.hashAt(), Hash.BYTES));
-      lastMessage = new Cursor(entries.sequence(), entries.hashPrefix());
+      messageHashAt = entries.hashAt();
     }
     return entries.isMessage();
   }
 
-  /** Goes back to the first skipped entry. Returns false if the reader has skipped none. */
-  private boolean unskip() {
-    if (!isOnlyMessages || sequence == firstSkipped) {
-      return false;
+  private void rememberMessage() {
+    if (messageHashAt >= 0) {
+      Hash hash = Hash.read(ByteBuffer.wrap(entries.bytes(), messageHashAt, Hash.BYTES));
+      hashBeforeSkipped = hash;
+      lastMessage = Cursor.of(firstSkipped - 1, hash);
+      messageHashAt = -1;
     }
+  }
+
+  private void fill(ByteBuffer frames) {
+    rememberMessage();
+    entries.reset(frames);
+  }
+
+  /** Goes back to the first skipped entry, because a message may have replaced it. */
+  private void returnToLastMessage() {
+    rememberMessage();
+    generation = -1;
+    afterHistory = 0;
     sequence = firstSkipped;
     cursor = log.cursor(sequence);
     if (hashBeforeSkipped != null) {
       cursor.expectPreviousHash(hashBeforeSkipped);
     }
-    return true;
   }
 
   /**
@@ -355,30 +413,44 @@ public final class EntryReader {
   }
 
   private boolean read(long visibleUpTo) throws IOException {
-    LogRead result = cursor.next(readBytes, maxFrameBytes, visibleUpTo);
+    long now = log.generation();
+    RawRanges.Range raw =
+        isOnlyMessages && expectedHash == null ? log.rawRanges().at(cursor.nextSequence()) : null;
+    // before a known range, the cursor only checks the previous entry
+    LogRead result = cursor.next(readBytes, maxFrameBytes, raw == null ? visibleUpTo : 0);
+    boolean isStale = log.generation() != now || (generation != now && sequence != firstSkipped);
+    if (isOnlyMessages && expectedHash == null && isStale) {
+      returnToLastMessage();
+      return true;
+    }
     isInHistory = result instanceof LogRead.Trimmed;
     if (whole != null
         && result instanceof LogRead.Trimmed(long first)
-        && (executor() != null || whole.isCompacted())) {
+        && (executor() != null || whole.isCompacted() || raw != null)) {
       if (!mayReadHistory) {
         result = new LogRead.TooLong(0);
       } else if (cursor.nextSequence() > visibleUpTo) {
         result = new LogRead.AtEnd();
       } else {
         needsLongRead = false;
-        readHistory(whole.messages(), Math.min(first - 1, visibleUpTo));
+        readHistory(whole.messages(), Math.min(first - 1, visibleUpTo), now);
         return true;
       }
     }
     needsLongRead = result instanceof LogRead.TooLong;
     return switch (result) {
       case LogRead.Frames read -> {
+        generation = now;
         bytesRead += read.bytes().remaining();
-        entries.reset(read.bytes());
+        fill(read.bytes());
         yield true;
       }
-      case LogRead.AtEnd _, LogRead.TooLong _ -> false;
-      case LogRead.Truncated _ when unskip() -> true;
+      case LogRead.AtEnd _ when isInHistory -> false;
+      case LogRead.AtEnd _ -> {
+        generation = now;
+        yield raw != null && skipTo(Math.min(raw.last(), visibleUpTo) + 1);
+      }
+      case LogRead.TooLong _ -> false;
       case LogRead.Truncated _ -> throw LogTruncatedException.rolledBack(sequence);
       case LogRead.Trimmed(long first) ->
           throw new LogTruncatedException(
@@ -388,32 +460,41 @@ public final class EntryReader {
     };
   }
 
+  /** Passes over entries without a read. Returns false if the reader is there already. */
+  private boolean skipTo(long next) {
+    if (next <= sequence) {
+      return false;
+    }
+    sequence = next;
+    hasHashPrefix = false;
+    cursor = log.cursor(next);
+    return true;
+  }
+
   /** Fills the buffer, or passes over a hole. */
-  private void readHistory(MessageHistory history, long upTo) throws LogTruncatedException {
+  private void readHistory(MessageHistory history, long upTo, long now)
+      throws LogTruncatedException {
     long wanted = cursor.nextSequence();
-    boolean isCommitted = wanted == afterHistory;
+    // without a truncation, the trimmed entries are those that the reader has seen
+    boolean isCommitted = wanted == afterHistory || (isOnlyMessages && now == generation);
     Result<LogRead.Frames> result =
         isOnlyMessages
             ? history.readMessages(wanted, cursor.previousHash(), isCommitted, upTo)
             : history.read(wanted, cursor.previousHash(), isCommitted, upTo);
     if (result instanceof Result.Found<LogRead.Frames>(LogRead.Frames read)) {
       bytesRead += read.bytes().remaining();
-      entries.reset(read.bytes());
+      generation = now;
+      fill(read.bytes());
       afterHistory = read.lastSequence() + 1;
       cursor = log.cursor(afterHistory).expectPreviousHash(read.lastHash());
     } else if (result instanceof Result.Hole<?> hole
         && hole.mayPass()
         && isSparse
         && expectedHash == null) {
-      sequence = Math.min(hole.next(), upTo + 1);
-      hasHashPrefix = false;
-      cursor = log.cursor(sequence);
+      generation = now;
+      var _ = skipTo(Math.min(hole.next(), upTo + 1));
     } else {
-      // a step has overtaken the reader, and has dropped the hash of the entry that it skipped last
-      var stop = new LogTruncatedException(result);
-      if (!((result instanceof Result.Hole || stop.isRollback()) && unskip())) {
-        throw stop;
-      }
+      throw new LogTruncatedException(result);
     }
   }
 

@@ -3,6 +3,7 @@ package io.replog.history;
 import io.replog.archive.Archive;
 import io.replog.archive.ArchiveException;
 import io.replog.archive.EntriesLostException;
+import io.replog.core.Cursor;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.history.Result.Found;
@@ -16,6 +17,7 @@ import io.replog.storage.kept.KeptMessages;
 import io.replog.storage.kept.KeptMessages.Copies;
 import io.replog.storage.kept.ServedCatalog;
 import io.replog.storage.log.LogRead;
+import io.replog.storage.log.RawRanges;
 import io.replog.storage.log.SegmentedLog;
 import java.util.Optional;
 import java.util.function.Function;
@@ -90,12 +92,64 @@ public final class MessageHistory {
   public Result<LogRead.Frames> readMessages(
       long sequence, @Nullable Hash hashBefore, boolean isCommitted, long upTo) {
     long end = log.firstSequence();
+    RawRanges.Range raw = log.rawRanges().at(sequence);
     long next =
-        fromNodes(kept -> Optional.of(sequence < kept.from() ? sequence : kept.next(sequence, end)))
-            .orElse(sequence);
-    return next > sequence
-        ? after(isCommitted ? null : hashBefore, sequence, new Hole<>(sequence, next))
-        : read(sequence, hashBefore, isCommitted, upTo);
+        raw != null
+            ? Math.min(raw.last() + 1, end)
+            : fromNodes(
+                    kept ->
+                        Optional.of(sequence < kept.from() ? sequence : kept.next(sequence, end)))
+                .orElse(sequence);
+    boolean isChecked =
+        isCommitted || hashBefore == null || hashBefore.equals(rememberedHash(sequence - 1));
+    Result<LogRead.Frames> result =
+        next > sequence
+            ? after(isChecked ? null : hashBefore, sequence, new Hole<>(sequence, next))
+            : read(sequence, hashBefore, isCommitted, upTo);
+    boolean isUnchecked =
+        result instanceof GivenUp || (result instanceof Hole<?> found && !found.mayPass());
+    return isUnchecked
+            && hashBefore != null
+            && !isChecked
+            && missesNoMessageAfter(Cursor.of(sequence - 1, hashBefore))
+        ? readMessages(sequence, null, true, upTo)
+        : result;
+  }
+
+  /** Finds the sequence if a reader of messages can begin there, or else what stops it. */
+  public Result<Long> startOfMessages(long sequence) {
+    RawRanges.Range raw = log.rawRanges().at(sequence);
+    long unknown = raw == null ? sequence : raw.last() + 1;
+    if (unknown >= log.firstSequence()) {
+      return new Found<>(sequence);
+    }
+    Result<LogRead.Frames> result = readMessages(unknown, null, true, Long.MAX_VALUE);
+    return result instanceof Hole ? new Found<>(sequence) : result.then(_ -> new Found<>(sequence));
+  }
+
+  /**
+   * Returns whether a reader of messages may continue after a cursor for which {@link #hashAt}
+   * finds no hash. Such a cursor may be of a rolled-back entry, so the reader may continue only if
+   * it then gets every message that this node still serves.
+   */
+  public boolean missesNoMessageAfter(Cursor cursor) {
+    long next = cursor.sequence() + 1;
+    Hash remembered = rememberedHash(cursor.sequence());
+    if (remembered != null) {
+      return cursor.isOf(remembered);
+    }
+    return log.truncationOf(cursor).isEmpty()
+        && next <= firstSequence()
+        && startOfMessages(next) instanceof Found;
+  }
+
+  /**
+   * Returns the hash of an entry before the segments if raw entries follow it and this node still
+   * has it in memory; otherwise null. Does not block.
+   */
+  public @Nullable Hash rememberedHash(long sequence) {
+    RawRanges.Range raw = sequence < log.firstSequence() ? log.rawRanges().at(sequence + 1) : null;
+    return raw != null && raw.first() == sequence + 1 ? raw.hashBefore() : null;
   }
 
   /** Finds {@code last} if a reader gets there, and otherwise returns what stops it first. */

@@ -1,10 +1,14 @@
 package io.replog.history;
 
 import io.replog.archive.Archive;
+import io.replog.core.Cursor;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
+import io.replog.core.LogStart;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptLog;
+import io.replog.storage.log.LogView;
+import io.replog.storage.log.SealedSegment;
 import io.replog.storage.log.SegmentedLog;
 import java.util.UUID;
 import java.util.concurrent.Executor;
@@ -83,6 +87,48 @@ public final class WholeLog {
   /** Returns the first sequence of the segments or of a kept file. */
   public long firstKeptSequence() {
     return kept.firstSequence();
+  }
+
+  /**
+   * Returns whether retention or a trim has taken the entry at a position from the segments and the
+   * kept files. The next trim also takes the entry's hash.
+   */
+  public boolean isTrimmed(long sequence) {
+    var catalog = kept.published();
+    if (catalog == null && isCompacted()) {
+      return false;
+    }
+    boolean hasGivenUpKept = catalog != null && catalog.messagesFrom().sequence() > catalog.start();
+    if (archive() != null && !hasGivenUpKept) {
+      return false; // the packs may have the entry, and an erasure would move it to a kept file
+    }
+    long first =
+        Math.min(
+            log.firstSequence(),
+            catalog == null ? Long.MAX_VALUE : catalog.messagesFrom().sequence());
+    return first > 1 && sequence < first;
+  }
+
+  /**
+   * Returns the newest position up to a sequence whose hash is in memory, or null. It is the cursor
+   * of a reader whose last message {@linkplain #isTrimmed is trimmed}.
+   *
+   * @param upTo a committed sequence, up to which the reader has seen every message
+   */
+  public @Nullable Cursor newestCursor(long upTo) {
+    LogView view = log.view();
+    if (view.last() <= upTo && view.lastHash() != null) {
+      return Cursor.of(view.last(), view.lastHash());
+    }
+    for (SealedSegment segment : view.sealed().reversed()) {
+      if (segment.last() <= upTo) {
+        return Cursor.of(segment.last(), segment.lastHash());
+      }
+    }
+    LogStart first = view.start();
+    return first.sequence() > 1 && first.before() <= upTo
+        ? Cursor.of(first.before(), first.hashBefore())
+        : null;
   }
 
   /** Returns the sequence before which streams that are trimmed with the log have no appends. */

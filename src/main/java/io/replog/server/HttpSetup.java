@@ -68,7 +68,6 @@ final class HttpSetup {
                     ProcessLimits.check(settings.limits()),
                     allowedHosts(),
                     lifecycle.proxyTimeouts(),
-                    settings.messages(),
                     settings.streams()),
                 Timeouts.DEFAULT,
                 settings.detection(),

@@ -66,14 +66,14 @@ class ChartOperationsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"{show: messages}, messages", "null,"})
-  void everyNodeGetsWhatItsListsShow(String values, String show) throws IOException {
+  @CsvSource({"{show: entries}", "{show: messages}", "null"})
+  void aReleaseThatStillHasMessagesShowUpgrades(String values) throws IOException {
     assertThat(objects("messages: " + values))
         .filteredOn(object -> object.has("spec.template"))
         .hasSize(2)
         .allSatisfy(
             workload ->
-                assertThat(ChartTest.env(workload).get("REPLOG_MESSAGES_SHOW")).isEqualTo(show));
+                assertThat(ChartTest.env(workload)).doesNotContainKey("REPLOG_MESSAGES_SHOW"));
   }
 
   @ParameterizedTest

@@ -316,14 +316,16 @@ public class CommandsTest {
         "{\"sequence\":1,\"message\":\"a\"}\n{\"sequence\":2,\"message\":\"b b\"}\n");
     assertThat(asking("read", "--concern", "local", "--limit", "5")).isZero();
     assertThat(out).hasToString("a\nb b\n");
-    assertThat(node.requests().getFirst().line()).isEqualTo("GET /messages?limit=5&concern=local");
+    assertThat(node.requests().getFirst().line())
+        .isEqualTo("GET /messages?limit=5&concern=local&show=messages");
   }
 
   @Test
-  void theNodeCountsTheLastEntriesOfAJsonListAsItsSettingShowsThem() {
+  void theNodeCountsTheLastMessagesOfAJsonList() {
     node.answers(200, JSON, "{\"messages\":[\"a\",\"b\"]}");
     assertThat(asking("read", "--last", "3", "--limit", "2", "--output", "json")).isZero();
-    assertThat(node.requests().getFirst().line()).isEqualTo("GET /messages?last=3&limit=2");
+    assertThat(node.requests().getFirst().line())
+        .isEqualTo("GET /messages?last=3&limit=2&show=messages");
     assertThat(out.toString().lines()).containsExactly("{\"messages\":[\"a\",\"b\"]}");
   }
 
@@ -521,12 +523,14 @@ public class CommandsTest {
     node.answers(200, "application/x-ndjson", "");
     long before = System.currentTimeMillis();
     assertThat(asking("read", "--since", "10m")).isZero();
-    long since =
-        Long.parseLong(node.requests().getFirst().line().replace("GET /messages?since=", ""));
+    long since = Long.parseLong(node.requests().getFirst().line().replaceAll("\\D", ""));
     assertThat(since + 600_000).isBetween(before, System.currentTimeMillis() + 1);
     // the connection can break before the client has seen the entry
     assertThat(node.requests().getLast().line())
-        .endsWith(out.toString().isEmpty() ? "?since=" + since : "?after=7-00000000");
+        .endsWith(
+            out.toString().isEmpty()
+                ? "?since=" + since + "&show=messages"
+                : "?after=7-00000000&concern=majority&show=messages");
   }
 
   @Test
@@ -536,7 +540,7 @@ public class CommandsTest {
     assertThat(asking("tail", "--since", "1970-01-01T01:00:02+01:00", "--concern", "LOCAL"))
         .isEqualTo(1);
     assertThat(node.requests().getLast().line())
-        .isEqualTo("GET /messages?since=2000&concern=local");
+        .isEqualTo("GET /messages?since=2000&concern=local&show=messages");
   }
 
   @Test

@@ -200,8 +200,8 @@ class ReplogClientTest {
     assertThat(seen).containsExactly(2L, 3L, 4L, 5L);
     assertThat(node.requests().stream().map(StubNode.Request::line))
         .containsExactly(
-            "GET /messages?from=2&limit=4&concern=majority",
-            "GET /messages?from=4&limit=2&concern=majority");
+            "GET /messages?from=2&limit=4&concern=majority&show=messages",
+            "GET /messages?from=4&limit=2&concern=majority&show=messages");
   }
 
   @Test
@@ -242,7 +242,8 @@ class ReplogClientTest {
     List<Long> seen = new ArrayList<>();
     client.read(new Read(0, null, null), record -> seen.add(record.sequence()));
     assertThat(seen).containsExactly(1L, 2L);
-    assertThat(node.requests().getLast().line()).isEqualTo("GET /messages?after=1-0a000000");
+    assertThat(node.requests().getLast().line())
+        .isEqualTo("GET /messages?after=1-0a000000&show=messages");
   }
 
   /** Records the calls of a tail, in order. */
@@ -309,11 +310,11 @@ class ReplogClientTest {
     assertThat(node.requests().stream().map(StubNode.Request::line))
         .containsExactly(
             "GET /cluster",
-            "GET /messages?from=1&concern=majority",
+            "GET /messages?from=1&concern=majority&show=messages",
             "GET /cluster",
-            "GET /messages?after=2-0b000000&concern=majority",
+            "GET /messages?after=2-0b000000&concern=majority&show=messages",
             "GET /cluster",
-            "GET /messages?after=2-0b000000&concern=majority");
+            "GET /messages?after=2-0b000000&concern=majority&show=messages");
   }
 
   /**
@@ -333,7 +334,8 @@ class ReplogClientTest {
     client.tail(0, null, calls);
     assertThat(calls.events.subList(4, calls.events.size()))
         .containsExactly("rolled back 3 to 4", "3-1c000000", "4-1d000000", "5-1e000000");
-    assertThat(node.requests().getLast().line()).isEqualTo("GET /messages?after=2-0b000000");
+    assertThat(node.requests().getLast().line())
+        .isEqualTo("GET /messages?after=2-0b000000&show=messages");
   }
 
   @Test
@@ -346,7 +348,7 @@ class ReplogClientTest {
     client.tail(0, null, calls);
     assertThat(calls.events.subList(2, calls.events.size()))
         .containsExactly("other cluster", "1-1a000000", "2-1b000000", "3-1c000000");
-    assertThat(node.requests().getLast().line()).isEqualTo("GET /messages?from=1");
+    assertThat(node.requests().getLast().line()).isEqualTo("GET /messages?from=1&show=messages");
   }
 
   /** A node that never had the entries and whose log was trimmed cannot name a common position. */

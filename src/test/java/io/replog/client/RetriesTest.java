@@ -266,7 +266,8 @@ class RetriesTest {
     RecordingListener heard = new RecordingListener(2);
     both.tail(0, null, heard);
     assertThat(heard.events).containsExactly("1-0a", "disconnected", "2-0a");
-    assertThat(second.requests().getLast().line()).isEqualTo("GET /messages?after=1-0a");
+    assertThat(second.requests().getLast().line())
+        .isEqualTo("GET /messages?after=1-0a&show=messages");
 
     first.answers(200, "application/x-ndjson", entry(1));
     second.close();

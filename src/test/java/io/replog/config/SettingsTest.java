@@ -172,7 +172,6 @@ class SettingsTest {
           Map.entry("replog.auth.allow-anonymous", "true"),
           Map.entry("replog.archive.read-only", "true"),
           Map.entry("replog.tls.required", "false"),
-          Map.entry("replog.messages.show", "messages"),
           Map.entry("replog.deduplication-window.bytes", "3MiB"),
           Map.entry("replog.deduplication-window.age", "1h"));
 

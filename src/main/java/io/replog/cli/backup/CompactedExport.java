@@ -79,6 +79,11 @@ final class CompactedExport {
     return view.told.wholeFrom();
   }
 
+  /** Returns the first sequence that compaction has covered. */
+  long start() {
+    return view.catalog.start();
+  }
+
   /** Writes the entries from a sequence on into an empty sink, and returns the last sequence. */
   long run(long first, LogExport log) throws ClientException, IOException {
     requireNoEarlierPacks(first);
@@ -123,7 +128,7 @@ final class CompactedExport {
     }
     String why = "the archive has a gap before entry " + wholeFrom();
     try {
-      client.read(new Read(first, 1L, null), _ -> {});
+      client.log().showEntries().read(new Read(first, 1L, "local"), _ -> {});
     } catch (ProblemException e) {
       String served = e.problem().facts().getOrDefault("firstSequence", "");
       if (e.problem().status() != 410 || !served.matches("\\d{1,18}")) {

@@ -54,7 +54,8 @@ import picocli.CommandLine.Option;
     description =
         "Writes all committed entries with their hashes to a file, one JSON document per line, and"
             + " verifies the hashes. If the file exists, verifies it and appends the missing"
-            + " entries.")
+            + " entries; if compaction has passed its end, writes a new file and keeps the old one."
+            + " With tokens, it needs the role operate.")
 public final class ExportCommand extends ReplogCommand {
   private static final String STANDARD_OUTPUT = "-";
   private static final int BUFFER_BYTES = 1 << 16;
@@ -87,7 +88,7 @@ public final class ExportCommand extends ReplogCommand {
     try (ReplogClient client = node.client()) {
       if (output.equals(STANDARD_OUTPUT)) {
         PrintWriter out = escapingOut();
-        export(client, null, new ExportSink.ToOutput(out));
+        export(client, null, 1, new ExportSink.ToOutput(out));
         out.flush();
       } else {
         exportTo(client, Path.of(output), err);
@@ -101,15 +102,42 @@ public final class ExportCommand extends ReplogCommand {
     return ExitCodes.DONE;
   }
 
+  /**
+   * Fails before a new file is created. An export asks for the kept files before its first write.
+   */
+  private static void requireRole(ReplogClient client) throws ClientException {
+    try {
+      client.keptFiles();
+    } catch (ProblemException e) {
+      // the export meets any other problem again, and has advice for it
+      if (e.problem().status() == 401 || e.problem().status() == 403) {
+        throw e;
+      }
+    }
+  }
+
   private void exportTo(ReplogClient client, Path file, PrintWriter err)
       throws ClientException, IOException {
     boolean isNew = !Files.exists(file, LinkOption.NOFOLLOW_LINKS);
     if (isNew) {
       KeyFiles.refuseRedirection(file);
+      requireRole(client);
     } else if (!file.equals(Path.of("/dev/null"))) {
       refuseSpecialFile(file);
       checkExisting(file);
     }
+    try {
+      err.println(continueFile(client, file, isNew, err));
+    } catch (Overtaken overtaken) {
+      ExportedLines old = overtaken.existing;
+      var renewal =
+          new ExportRenewal(client, file, Objects.requireNonNull(old.last()), old.lastMessage());
+      err.println(renewal.run(sink -> export(client, null, overtaken.restartAt, sink)));
+    }
+  }
+
+  private String continueFile(ReplogClient client, Path file, boolean isNew, PrintWriter err)
+      throws ClientException, IOException {
     StringBuilder result = new StringBuilder();
     DurableFiles.edit(
         file,
@@ -125,7 +153,7 @@ public final class ExportCommand extends ReplogCommand {
           }
         },
         DurableFiles.OWNER_ONLY);
-    err.println(result);
+    return result.toString();
   }
 
   /** Appends the entries that the file lacks. Returns the report for the user. */
@@ -137,7 +165,7 @@ public final class ExportCommand extends ReplogCommand {
     if (existing.firstSequence() > 1) {
       err.printf("%s begins with entry %d%n", output, existing.firstSequence());
     }
-    long last = export(client, before, new ExportSink.ToFile(channel));
+    long last = export(client, before == null ? null : existing, 1, new ExportSink.ToFile(channel));
     channel.truncate(channel.position());
     return before != null && before.sequence() == last
         ? "%s already has all entries up to %d".formatted(output, last)
@@ -228,14 +256,16 @@ public final class ExportCommand extends ReplogCommand {
    * Exports the committed entries that the file does not have yet. Returns the last exported
    * sequence.
    *
-   * @param last last entry of the existing file, after which the export continues; null if the file
-   *     has none
+   * @param existing the file that the export continues; null if it has no entry
+   * @param earliest a new export of a compacted log leaves out earlier entries
    */
-  private long export(ReplogClient client, @Nullable Entry last, ExportSink sink)
+  private long export(
+      ReplogClient client, @Nullable ExportedLines existing, long earliest, ExportSink sink)
       throws ClientException, IOException {
+    Entry last = existing == null ? null : existing.last();
     ClusterView view = client.cluster();
     try {
-      long wanted = last != null ? last.sequence() + 1 : Objects.requireNonNullElse(from, 1L);
+      long wanted = last != null ? last.sequence() + 1 : Objects.requireNonNullElse(from, earliest);
       CompactionStatus status = view.compaction();
       CompactedExport compacted;
       try {
@@ -256,15 +286,13 @@ public final class ExportCommand extends ReplogCommand {
         long end = Objects.requireNonNullElse(view.committedSequence(), 0L);
         return export(client, view, first, end, last, sink);
       }
-      if (last != null) {
-        throw new CommandFailedException(
-            "%s ends with entry %d, and compaction has passed that entry%s; export to a new file"
-                .formatted(
-                    output,
-                    last.sequence(),
-                    view.archive() == null
-                        ? ""
-                        : ", and the archive lacks later ones or does not answer"));
+      if (existing != null) {
+        if (from != null) {
+          throw new CommandFailedException(
+              "%s ends with entry %d, and compaction has passed that entry; leave out --from to export the log anew"
+                  .formatted(output, wanted - 1));
+        }
+        throw new Overtaken(existing, Math.min(existing.firstSequence(), compacted.start()));
       }
       return compacted.run(wanted, (first, end) -> export(client, view, first, end, null, sink));
     } catch (ProblemException e) {
@@ -296,7 +324,7 @@ public final class ExportCommand extends ReplogCommand {
     boolean readsArchive = view.archive() != null && !view.archive().url().isEmpty();
     if (first > 1 && readsArchive) {
       try {
-        client.read(new Read(1, 1L, null), _ -> {});
+        client.log().showEntries().read(new Read(1, 1L, "local"), _ -> {});
         return 1;
       } catch (ProblemException e) {
         String served = e.problem().facts().getOrDefault("firstSequence", "");
@@ -347,7 +375,7 @@ public final class ExportCommand extends ReplogCommand {
     }
     Hash before = hashAt(client, first - 1);
     if (last != null && !before.equals(last.hash())) {
-      throw differentLog(last);
+      throw differentLog(output, last);
     }
     Progress progress = new Progress(err());
     Lines lines = new Lines(first, before, last == null, sink);
@@ -357,12 +385,15 @@ public final class ExportCommand extends ReplogCommand {
       long next = lines.next;
       long count = Math.min(page, end - next + 1);
       try {
-        client.read(
-            new Read(next, count, "majority"),
-            entry -> {
-              lines.take(entry);
-              progress.show(() -> "exported up to %d of %d".formatted(entry.sequence(), end));
-            });
+        client
+            .log()
+            .showEntries()
+            .read(
+                new Read(next, count, "majority"),
+                entry -> {
+                  lines.take(entry);
+                  progress.show(() -> "exported up to %d of %d".formatted(entry.sequence(), end));
+                });
         if (lines.next != next + count) {
           break;
         }
@@ -398,14 +429,27 @@ public final class ExportCommand extends ReplogCommand {
   /** Checks that the node's log contains the last entry of the file. */
   private void checkSameLog(ReplogClient client, Entry last) throws ClientException {
     if (!client.hashAt(last.sequence()).equals(last.hash().toString())) {
-      throw differentLog(last);
+      throw differentLog(output, last);
     }
   }
 
-  private CommandFailedException differentLog(Entry last) {
+  static CommandFailedException differentLog(String file, Entry last) {
     return new CommandFailedException(
         "%s is the export of a different log: the hashes of entry %d differ"
-            .formatted(output, last.sequence()));
+            .formatted(file, last.sequence()));
+  }
+
+  /** Ends the attempt to continue a file whose end compaction has passed. The file is unchanged. */
+  private static final class Overtaken extends RuntimeException {
+    private final transient ExportedLines existing;
+
+    /** The new export leaves out only such archived entries as the old one has left out. */
+    private final long restartAt;
+
+    Overtaken(ExportedLines existing, long restartAt) {
+      this.existing = existing;
+      this.restartAt = restartAt;
+    }
   }
 
   /** Verifies the hashes of entries and writes the entries to the sink in blocks. */

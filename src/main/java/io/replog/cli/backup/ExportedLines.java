@@ -7,6 +7,7 @@ import io.replog.cli.terminal.TerminalWriter;
 import io.replog.core.Entry;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
+import io.replog.core.stream.StreamEntry;
 import io.replog.json.ByteLines;
 import io.replog.storage.log.EntryJsonLine;
 import java.io.BufferedInputStream;
@@ -38,6 +39,8 @@ final class ExportedLines {
   private final String name;
   private final HashChain chain = new HashChain();
   private @Nullable Entry last;
+  private @Nullable Entry lastMessage;
+  private long rawBefore;
   private byte[] incompleteLine = {};
   private long completeBytes;
   private long lines;
@@ -161,8 +164,14 @@ final class ExportedLines {
       return null;
     }
     check(read);
-    last = read.entry();
-    return last;
+    Entry entry = read.entry();
+    last = entry;
+    if (!isBeforeLog() && StreamEntry.KEY.equals(entry.key())) {
+      rawBefore = entry.sequence() + StreamEntry.frameLength(entry.payload());
+    } else if (!isBeforeLog() && entry.sequence() >= rawBefore) {
+      lastMessage = entry;
+    }
+    return entry;
   }
 
   private void take(ExportMark mark) {
@@ -227,6 +236,11 @@ final class ExportedLines {
   /** Returns the last entry that was read, null if none was. */
   @Nullable Entry last() {
     return last;
+  }
+
+  /** Returns the last message that was read after the kept entries, null if none was. */
+  @Nullable Entry lastMessage() {
+    return lastMessage;
   }
 
   /** Returns the number of bytes of all complete lines that were read. */

@@ -61,7 +61,7 @@ final class ImportCheck {
       return first;
     }
     try {
-      client.read(new Read(1, 1L, null), _ -> {});
+      client.log().showEntries().read(new Read(1, 1L, "local"), _ -> {});
       return 1;
     } catch (ProblemException e) {
       if (e.problem().status() != 410) {

@@ -261,34 +261,42 @@ public final class ImportCommand extends ReplogCommand {
                   + " For a long file, start the masters with replog.streams.enabled=false");
     }
     long[] last = {0};
-    client.read(
-        new Read(0, null, null),
-        existing -> {
-          Entry entry;
-          try {
-            do { // retention may have passed the first entries of an earlier run
-              entry = source.next();
-            } while (entry != null && ++last[0] < existing.sequence());
-          } catch (IOException e) {
-            throw new UncheckedIOException(e);
-          }
-          if (entry == null) {
-            throw new CommandFailedException(
-                "the cluster is not empty: it has entry %2$d, and %1$s ends before that"
-                    .formatted(name(), existing.sequence()));
-          }
-          boolean same = entry.message().equals(existing.message());
-          String key = entry.key();
-          boolean needsKey = existing.key() != null || ImportSource.beginsStreamFrame(entry);
-          if (!same || (needsKey && !Objects.equals(existing.key(), key))) {
-            throw new CommandFailedException(
-                "the cluster is not empty, and its entry %2$d differs from %1$s"
-                    .formatted(name(), existing.sequence()));
-          }
-          if (existing.key() == null && key != null) {
-            withoutKey++; // an earlier import appended it without the key
-          }
-        });
+    client
+        .log()
+        .showEntries()
+        .read(
+            new Read(0, null, null),
+            existing -> {
+              Entry entry;
+              try {
+                do { // retention may have passed the first entries of an earlier run
+                  entry = source.next();
+                } while (entry != null && ++last[0] < existing.sequence());
+              } catch (IOException e) {
+                throw new UncheckedIOException(e);
+              }
+              if (entry == null) {
+                throw new CommandFailedException(
+                    "the cluster is not empty: it has entry %2$d, and %1$s ends before that"
+                        .formatted(name(), existing.sequence()));
+              }
+              if (StreamEntry.KEY.equals(existing.key()) && existing.message().isEmpty()) {
+                throw new CommandFailedException(
+                    "the cluster is not empty, and only the role operate may compare its entries of"
+                        + " streams");
+              }
+              boolean same = entry.message().equals(existing.message());
+              String key = entry.key();
+              boolean needsKey = existing.key() != null || ImportSource.beginsStreamFrame(entry);
+              if (!same || (needsKey && !Objects.equals(existing.key(), key))) {
+                throw new CommandFailedException(
+                    "the cluster is not empty, and its entry %2$d differs from %1$s"
+                        .formatted(name(), existing.sequence()));
+              }
+              if (existing.key() == null && key != null) {
+                withoutKey++; // an earlier import appended it without the key
+              }
+            });
     if (isTrimmed && last[0] == 0) {
       throw new CommandFailedException("the cluster is not empty: its log has been trimmed");
     }

@@ -147,7 +147,7 @@ public record BenchLoad(
 
   /** Returns the request for an event stream. */
   String followRequest(long from) {
-    return "GET /messages?from=%d HTTP/1.1\r\nHost: %s:%d\r\nAccept: text/event-stream\r\n%s\r\n"
+    return "GET /messages?from=%d&concern=local HTTP/1.1\r\nHost: %s:%d\r\nAccept: text/event-stream\r\n%s\r\n"
         .formatted(from, url.getHost(), port(), authorization());
   }
 

@@ -19,6 +19,9 @@ final class EntryLabels {
   String textOf(LogRecord entry) {
     String text = entry.message();
     if (StreamEntry.KEY.equals(entry.key())) {
+      if (text.isEmpty()) {
+        return "[stream] (its text needs the role operate)";
+      }
       frameFirst = entry.sequence();
       frameEnd = frameFirst + StreamEntry.frameLength(text.getBytes(UTF_8));
     }

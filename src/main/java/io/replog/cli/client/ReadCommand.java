@@ -45,9 +45,10 @@ public final class ReadCommand extends ReplogCommand {
       names = "--concern",
       paramLabel = "local|majority|linearizable",
       description =
-          "local (default): all messages on this node, even if uncommitted; majority: only"
-              + " committed messages, which are never rolled back; linearizable: every message that"
-              + " was committed before this read began (active master only).")
+          "local (default): all messages on this node, even if uncommitted; majority (default with"
+              + " --from and --since): only committed messages, which are never rolled back;"
+              + " linearizable: every message that was committed before this read began (active"
+              + " master only).")
   private @Nullable Concern concern;
 
   @Mixin private final ConnectionOptions node = new ConnectionOptions();
@@ -76,7 +77,8 @@ public final class ReadCommand extends ReplogCommand {
           out.println();
           return ExitCodes.DONE;
         }
-        read = new Read(log.startOfLast(last, read.concern()), count, read.concern());
+        String shown = (concern == null ? Concern.local : concern).name();
+        read = new Read(log.startOfLast(last, shown), count, shown);
       }
       if (output == OutputFormat.json) {
         log.copyTo(read, since, TerminalWriter.escaping(out));

@@ -4,8 +4,8 @@ import io.replog.cli.terminal.ReplogCommand;
 import io.replog.client.LogReader;
 import io.replog.client.ReplogClient;
 import io.replog.config.SettingType;
-import io.replog.config.Show;
 import io.replog.config.Spelling;
+import io.replog.core.Show;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -37,21 +37,20 @@ final class StartOptions {
   @Option(
       names = "--sparse",
       description =
-          "Pass over the stream entries that compaction has removed. Default: fail there.")
+          "With --show entries, pass over those that compaction has removed. Default: fail there.")
   private boolean isSparse;
 
   @Option(
       names = "--show",
       paramLabel = "entries|messages",
       description =
-          "messages: leave out the entries of streams and of compaction, and pass over those that"
-              + " compaction has removed; entries: print them too.")
-  private @Nullable Show show;
+          "messages (default), or entries: also print the raw entries of streams and of"
+              + " compaction.")
+  private Show show = Show.MESSAGES;
 
   LogReader reader(ReplogClient client) {
     LogReader log = isSparse ? client.log().sparse() : client.log();
     return switch (show) {
-      case null -> log;
       case ENTRIES -> log.showEntries();
       case MESSAGES -> log.showMessages();
     };

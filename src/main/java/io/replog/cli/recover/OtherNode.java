@@ -125,7 +125,7 @@ record OtherNode(
   private static @Nullable LogRecord record(ReplogClient client, long sequence)
       throws ClientException {
     List<LogRecord> found = new ArrayList<>();
-    client.read(new Read(sequence, 1L, null), found::add);
+    client.log().showEntries().read(new Read(sequence, 1L, "local"), found::add);
     return found.isEmpty() ? null : found.getFirst();
   }
 

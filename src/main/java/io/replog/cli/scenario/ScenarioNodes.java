@@ -118,7 +118,8 @@ final class ScenarioNodes implements AutoCloseable {
     List<String> messages = new ArrayList<>();
     queryClient(member)
         .read(
-            new Read(above + 1, null, concern), (LogRecord entry) -> messages.add(entry.message()));
+            new Read(above + 1, null, concern == null ? "local" : concern),
+            (LogRecord entry) -> messages.add(entry.message()));
     return messages;
   }
 

@@ -6,8 +6,10 @@ import io.micronaut.http.MediaType;
 import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.PathVariable;
+import io.replog.core.stream.StreamEntry;
 import io.replog.evidence.Receipt;
 import io.replog.history.ReadExecutor;
+import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.problem.Json;
 import io.replog.http.problem.KeptFileHandler;
 import io.replog.http.problem.Problem;
@@ -21,6 +23,7 @@ import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.Permits;
 import io.replog.http.response.ReaderThreads;
+import io.replog.http.route.Permission;
 import io.replog.node.api.MasterApi;
 import io.replog.node.api.MasterApi.ReceiptResult;
 import io.replog.node.api.Node;
@@ -38,6 +41,7 @@ final class ReceiptController {
 
   private final Node node;
   private final ReadableLog log;
+  private final RequestAuthenticator authenticator;
   private final BufferedResponses responses;
   private final ReadExecutor readers;
   private final Permits waiting = new Permits(ReceiptResult.MAX_WAITING);
@@ -45,12 +49,14 @@ final class ReceiptController {
   ReceiptController(
       Node node,
       ReadableLog log,
+      RequestAuthenticator authenticator,
       BufferedResponses responses,
       @Named(ReaderThreads.LONG_READERS) ReadExecutor readers) {
     this.responses = responses;
     this.readers = readers;
     this.node = node;
     this.log = log;
+    this.authenticator = authenticator;
   }
 
   @Get("/messages/{sequence}/receipt")
@@ -98,6 +104,11 @@ final class ReceiptController {
       ReceiptResult outcome, long sequence, ClientConnection connection) {
     return switch (outcome) {
       case ReceiptResult.Given(var source) -> {
+        // a receipt has the entry's text; before the segments, only messages get one
+        if (!authenticator.allows(connection.caller(), Permission.RAW)
+            && node.log().frameAt(sequence).filter(StreamEntry::isStreamFrame).isPresent()) {
+          yield RequestAuthenticator.denial(connection.caller(), Permission.RAW);
+        }
         Receipt receipt = source.get().orElse(null);
         yield receipt == null
             ? Problem.trimmed(sequence, node.log().firstSequence()).response()

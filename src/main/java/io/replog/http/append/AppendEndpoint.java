@@ -7,7 +7,6 @@ import io.micronaut.http.MutableHttpResponse;
 import io.micronaut.http.netty.NettyHttpHeaders;
 import io.netty.handler.codec.http.HttpRequest;
 import io.replog.config.NodeSettings.Appends;
-import io.replog.config.Show;
 import io.replog.core.AppendOutcome;
 import io.replog.core.Refusal;
 import io.replog.history.EntryReader;
@@ -72,7 +71,6 @@ public final class AppendEndpoint {
   private final RequestBody bodies;
   private final ListResponses lists;
   private final ReadableLog log;
-  private final Show listShows;
   private final ReadExecutor readers;
   private final TokenRateLimit rate;
 
@@ -100,7 +98,6 @@ public final class AppendEndpoint {
     this.bodies = bodies;
     this.lists = lists;
     this.log = log;
-    this.listShows = settings.messages().show();
     this.readers = readers;
     this.rate = new TokenRateLimit(appends.maxTokenBytesPerSecond());
   }
@@ -178,22 +175,16 @@ public final class AppendEndpoint {
   private CompletableFuture<MutableHttpResponse<?>> responseWithList(
       AppendOutcome.Appended appended, boolean isBatch, ClientConnection connection) {
     long first = node.log().firstSequence();
-    boolean showsMessages = listShows == Show.MESSAGES;
-    if (node.wholeLog().mayHaveLocalMessagesBefore(first) && !(showsMessages && hasKeptFiles())) {
+    if (node.wholeLog().mayHaveLocalMessagesBefore(first) && !hasKeptFiles()) {
       return CompletableFuture.completedFuture(OutcomeMapper.whole(appended, isBatch));
     }
     long last = node.watermarks().lastSequence();
     var head =
         OutcomeMapper.whole(appended, isBatch)
             .header(AppendHeaders.PREFERENCE_APPLIED, AppendHeaders.REPRESENTATION);
-    CompletableFuture<EntryReader> reader =
-        showsMessages
-            ? log.start(ReadQuery.ALL_MESSAGES, connection)
-                .thenApply(query -> log.entries(query, null, EntryReader.BULK_READ_BYTES))
-            : CompletableFuture.completedFuture(
-                new EntryReader(node.log(), first, EntryReader.BULK_READ_BYTES));
     var format = new EntryListFormat.AfterAppend(appended, isBatch);
-    return reader
+    return log.start(ReadQuery.ALL_MESSAGES, connection)
+        .thenApply(query -> log.entries(query, null, EntryReader.BULK_READ_BYTES))
         .thenCompose(
             entries ->
                 lists.of(

@@ -46,6 +46,9 @@ import org.jspecify.annotations.Nullable;
 public final class NodeProxy {
   public static final String RELAYED_BY = "Replog-Relayed-By";
 
+  /** Ends the query of a list, because the dashboard also shows a node's uncommitted entries. */
+  static final String LOCAL = "&concern=local";
+
   private static final int MAX_REQUESTS = 64;
 
   /** A growing buffer and its copy take up to three times the length of a response. */
@@ -186,7 +189,8 @@ public final class NodeProxy {
         && view.role() == NodeRole.SECONDARY
         && !id.equals(node.id())
         && isNodeId(id)) {
-      return URI.create(active.url() + "/nodes/" + id + path);
+      // the master's relay names the concern itself
+      return URI.create(active.url() + "/nodes/" + id + path.replace(LOCAL, ""));
     }
     throw new ProblemException(
         Problem.notFound("this node does not know another node with this id").with("node", id));

@@ -14,7 +14,6 @@ import io.micronaut.http.annotation.PathVariable;
 import io.micronaut.http.annotation.Post;
 import io.micronaut.http.annotation.Produces;
 import io.micronaut.http.annotation.Put;
-import io.replog.config.Show;
 import io.replog.core.Cursor;
 import io.replog.core.stream.StreamName;
 import io.replog.http.admin.FaultsBody;
@@ -80,9 +79,9 @@ final class NodeProxyController {
       path += "&sparse=true";
     }
     if (query.has("show")) {
-      path += "&show=" + ReadParameters.show(query, Show.ENTRIES);
+      path += "&show=" + ReadParameters.show(query);
     }
-    return proxy.get(request, id, path, wait);
+    return proxy.get(request, id, path + NodeProxy.LOCAL, wait);
   }
 
   @Get("/messages/{sequence}")

@@ -12,8 +12,7 @@ import java.util.regex.Pattern;
 public final class OwnNodeRoutes {
   private static final String NODES = "/nodes/";
 
-  private static final Pattern UNLIMITED_LIST =
-      Pattern.compile("/messages([?](?!(.*&)?(?i:limit)=).*)?");
+  private static final Pattern LIST = Pattern.compile("/messages([?].*)?");
 
   private OwnNodeRoutes() {}
 
@@ -25,11 +24,19 @@ public final class OwnNodeRoutes {
     }
     String plain = target.substring(NODES.length() + ownId.length());
     if (plain.startsWith("/") && RouteLookup.hasExactly(request)) {
-      request.setUri(UNLIMITED_LIST.matcher(plain).matches() ? limited(plain) : plain);
+      request.setUri(LIST.matcher(plain).matches() ? withDefaults(plain) : plain);
     }
   }
 
-  private static String limited(String list) {
-    return list + (list.contains("?") ? "&" : "?") + "limit=" + NodeProxyController.MAX_ENTRIES;
+  /** Gives a list the parameters that the relay would add for another node. */
+  private static String withDefaults(String list) {
+    return withDefault(
+        withDefault(list, "limit", NodeProxyController.MAX_ENTRIES), "concern", "local");
+  }
+
+  private static String withDefault(String list, String name, Object value) {
+    return list.matches(".*[?&](?i:" + name + ")=.*")
+        ? list
+        : list + (list.contains("?") ? "&" : "?") + name + "=" + value;
   }
 }

@@ -1,5 +1,7 @@
 package io.replog.http.follow;
 
+import static java.util.Objects.requireNonNull;
+
 import io.replog.core.Hash;
 import io.replog.http.response.ChunkSource;
 import java.nio.ByteBuffer;
@@ -9,17 +11,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest entries of the log as encoded events, without a gap. When the window is full, it drops
- * its oldest events, whoever still needs them. {@link SharedTail} guards it with its lock.
+ * The newest messages of the log as encoded events, with none missing. When the window is full, it
+ * drops its oldest events, whoever still needs them. {@link SharedTail} guards it with its lock.
  */
 final class EventWindow {
   @SuppressWarnings("ArrayRecordComponent") // never compared or changed
-  record Event(Hash hash, byte[] bytes) {}
+  record Event(long sequence, Hash hash, byte[] bytes) {}
 
   /**
    * What a stream has sent.
    *
-   * @param sequence the last complete entry
+   * @param sequence the last complete message, or else the entry before the stream's start
    * @param hash its hash; null if the client named a sequence and has no entry yet
    * @param part the beginning of the next event; null between two events
    */
@@ -30,17 +32,18 @@ final class EventWindow {
 
   /**
    * @param bytes shared between streams; empty at the end of the window
+   * @param events how many events it completes
    * @param hasMore whether the window continued after {@code end}
    */
   @SuppressWarnings("ArrayRecordComponent") // never compared or changed
-  record Chunk(byte[] bytes, Position end, boolean hasMore) {}
+  record Chunk(byte[] bytes, Position end, int events, boolean hasMore) {}
 
   private record Read(Position from, int maxEvents, int maxBytes) {}
 
   private final long capacityBytes;
   private final List<Event> events = new ArrayList<>();
   private long sequenceBefore;
-  private Hash hashBefore;
+  private long lastSequence;
   private long bytes;
 
   // Most streams ask for the same chunk as the one before them.
@@ -48,13 +51,15 @@ final class EventWindow {
   private @Nullable Chunk lastChunk;
 
   /** Creates an empty window that begins after an entry. */
-  EventWindow(long sequenceBefore, Hash hashBefore, long capacityBytes) {
+  EventWindow(long sequenceBefore, long capacityBytes) {
     this.sequenceBefore = sequenceBefore;
-    this.hashBefore = hashBefore;
+    this.lastSequence = sequenceBefore;
     this.capacityBytes = capacityBytes;
   }
 
-  void add(List<Event> next) {
+  /** Adds the events of all messages up to a sequence. */
+  void add(List<Event> next, long upTo) {
+    lastSequence = upTo;
     for (Event event : next) {
       events.add(event);
       bytes += event.bytes().length;
@@ -63,53 +68,62 @@ final class EventWindow {
     if (bytes > capacityBytes) {
       int dropped = 0;
       while (bytes > capacityBytes * 3 / 4) { // many at once, because the others have to move
-        hashBefore = events.get(dropped).hash();
+        sequenceBefore = events.get(dropped).sequence();
         bytes -= events.get(dropped++).bytes().length;
       }
       events.subList(0, dropped).clear();
-      sequenceBefore += dropped;
     }
   }
 
   long lastSequence() {
-    return sequenceBefore + events.size();
+    return lastSequence;
   }
 
-  /** Returns whether the window continues exactly what a stream has sent. */
-  boolean continues(Position sent) {
-    if (sent.sequence() < sequenceBefore || sent.sequence() > lastSequence()) {
-      return false;
-    }
-    int next = (int) (sent.sequence() - sequenceBefore);
-    Hash previous = next == 0 ? hashBefore : events.get(next - 1).hash();
-    Part part = sent.part();
-    return (sent.hash() == null || previous.equals(sent.hash()))
-        && (part == null || (next < events.size() && events.get(next).hash().equals(part.hash())));
+  /** Returns whether the window has the next message of a stream that has looked up to an entry. */
+  boolean continues(long lookedUpTo) {
+    return sequenceBefore <= lookedUpTo && lookedUpTo <= lastSequence;
+  }
+
+  /** Returns the sequence of the first event after a position; {@link Long#MAX_VALUE} for none. */
+  long nextSequence(Position sent) {
+    int next = indexAfter(sent);
+    return next == events.size() ? Long.MAX_VALUE : events.get(next).sequence();
   }
 
   /**
-   * Returns the next whole events, or a part of one that is longer than {@code maxBytes}.
-   *
-   * @return null unless the window {@link #continues} the position
+   * Returns the next whole events, or a part of one that is longer than {@code maxBytes}. The
+   * window must {@linkplain #continues continue} the stream.
    */
-  @Nullable Chunk read(Position from, long maxEvents, int maxBytes) {
-    if (!continues(from)) {
-      return null;
-    }
-    long available = lastSequence() - from.sequence();
+  Chunk read(Position from, long maxEvents, int maxBytes) {
+    int available = events.size() - indexAfter(from);
     if (available == 0) {
-      return new Chunk(ChunkSource.NOTHING_YET, from, false);
+      return new Chunk(ChunkSource.NOTHING_YET, from, 0, false);
     }
     Read read = new Read(from, (int) Math.min(maxEvents, available), maxBytes);
     if (!read.equals(lastRead)) {
       lastRead = read;
       lastChunk = assemble(from, read.maxEvents(), maxBytes);
     }
-    return lastChunk;
+    return requireNonNull(lastChunk);
+  }
+
+  /** Most streams are near the end, so the search begins there. */
+  private int indexAfter(Position sent) {
+    int high = events.size();
+    int low = (int) Math.max(0, high - Math.max(0, lastSequence - sent.sequence()));
+    while (low < high) {
+      int middle = (low + high) >>> 1;
+      if (events.get(middle).sequence() <= sent.sequence()) {
+        low = middle + 1;
+      } else {
+        high = middle;
+      }
+    }
+    return low;
   }
 
   private Chunk assemble(Position from, int maxEvents, int maxBytes) {
-    int first = (int) (from.sequence() - sequenceBefore);
+    int first = indexAfter(from);
     Event head = events.get(first);
     int offset = from.part() == null ? 0 : from.part().bytes();
     int length = head.bytes().length - offset;
@@ -117,6 +131,7 @@ final class EventWindow {
       return new Chunk(
           Arrays.copyOfRange(head.bytes(), offset, offset + maxBytes),
           new Position(from.sequence(), from.hash(), new Part(head.hash(), offset + maxBytes)),
+          0,
           true);
     }
     int end = first + 1;
@@ -128,7 +143,8 @@ final class EventWindow {
     events.subList(first + 1, end).forEach(event -> out.put(event.bytes()));
     return new Chunk(
         out.array(),
-        new Position(sequenceBefore + end, events.get(end - 1).hash(), null),
+        new Position(events.get(end - 1).sequence(), events.get(end - 1).hash(), null),
+        end - first,
         end < events.size());
   }
 }

@@ -3,6 +3,7 @@ package io.replog.http.follow;
 import static java.util.Objects.requireNonNull;
 
 import io.replog.config.HeapShares;
+import io.replog.core.Cursor;
 import io.replog.core.EntryCursor;
 import io.replog.core.Hash;
 import io.replog.core.ReadConcern;
@@ -29,8 +30,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads and encodes each new entry once for all live streams of one read concern, into an {@link
- * EventWindow}, and wakes the streams.
+ * Reads and encodes each new message once for all live streams of messages of one read concern,
+ * into an {@link EventWindow}, and wakes the streams.
  *
  * <p>The window is only a cache. At a truncation, a long frame or a failed read the tail discards
  * it, and each stream meets the cause in its own read of the disk. The first stream that reaches
@@ -102,9 +103,10 @@ final class SharedTail {
       if (hash == null || !mayOpenAfter(sequence)) {
         return;
       }
-      var reader = EntryReader.after(node.log(), sequence, hash, EntryReader.BULK_READ_BYTES);
+      var reader =
+          EntryReader.after(node.log(), sequence, hash, EntryReader.BULK_READ_BYTES).onlyMessages();
       reader.allowLongReads(false);
-      feed = new Feed(new EventWindow(sequence, hash, WINDOW_BYTES), reader, generation);
+      feed = new Feed(new EventWindow(sequence, WINDOW_BYTES), reader, generation);
     }
     onChange(); // the log may have grown already
   }
@@ -134,15 +136,17 @@ final class SharedTail {
     List<Follower> lagging;
     Set<Follower> waiting = Set.of();
     synchronized (this) {
-      if (filled != null && filled.equals(feed) && (events == null || !events.isEmpty())) {
+      if (filled != null && filled.equals(feed)) {
         if (events == null) {
           discardedAt = filled.window().lastSequence();
           feed = null;
         } else {
-          filled.window().add(events);
+          filled.window().add(events, filled.reader().sequence() - 1);
         }
-        waiting = atEnd;
-        atEnd = new LinkedHashSet<>();
+        if (events == null || !events.isEmpty()) {
+          waiting = atEnd;
+          atEnd = new LinkedHashSet<>();
+        }
       }
       lagging = List.copyOf(onDisk);
     }
@@ -165,28 +169,31 @@ final class SharedTail {
       EntryCursor entry = reader.next(upTo);
       while (entry != null) {
         writer.write(out, entry, Integer.MAX_VALUE);
-        events.add(new Event(requireNonNull(format.lastHash()), out.take()));
+        events.add(new Event(entry.sequence(), requireNonNull(format.lastHash()), out.take()));
         entry = reader.isBufferConsumed() ? null : reader.next(upTo);
       }
     } catch (IOException | RuntimeException e) {
       LOG.debug("followers return to the disk sequence={}", reader.sequence(), e);
       return null;
     }
-    if (!events.isEmpty() && reader.sequence() <= upTo) {
+    if ((!events.isEmpty() || reader.isPaused()) && reader.sequence() <= upTo) {
       onChange();
     }
     return reader.needsLongRead() || from.generation() != node.log().generation() ? null : events;
   }
 
   /**
-   * Returns null unless the window is valid for the next entry. The log can be truncated before
-   * {@link #update} learns of it, and an erasure can remove entries that the window still has.
+   * Returns null unless the window has the next message of a stream. The log can be truncated
+   * before {@link #update} learns of it, and an erasure can remove entries that the window still
+   * has.
    */
-  private @Nullable EventWindow windowAfter(Position sent) {
+  private @Nullable EventWindow windowAfter(Position sent, long lookedUpTo, long generation) {
     Feed now = feed;
     return now != null
-            && now.generation() == node.log().generation()
-            && start.mayServeFromCache(sent.sequence() + 1)
+            && now.generation() == generation
+            && generation == node.log().generation()
+            && now.window().continues(Math.max(lookedUpTo, sent.sequence()))
+            && start.mayServeFromCache(now.window().nextSequence(sent))
         ? now.window()
         : null;
   }
@@ -196,15 +203,38 @@ final class SharedTail {
     private final Runnable wake;
     private boolean isClosed;
 
+    /** The stream has read every entry up to here, in this generation of the log. */
+    private long lookedUpTo;
+
+    private long generation;
+
     private Follower(Runnable wake) {
       this.wake = wake;
     }
 
-    /** Changes from the disk to the window, if it continues the position. */
-    boolean tryJoin(Position sent) {
+    /**
+     * Changes from the disk to the window, if it continues the position.
+     *
+     * @param upTo the stream has found no further message up to this entry, in this generation
+     */
+    boolean tryJoin(Position sent, long upTo, long inGeneration) {
       synchronized (SharedTail.this) {
-        EventWindow window = windowAfter(sent);
-        return window != null && window.continues(sent) && onDisk.remove(this);
+        lookedUpTo = upTo;
+        generation = inGeneration;
+        return windowAfter(sent, lookedUpTo, generation) != null && onDisk.remove(this);
+      }
+    }
+
+    /** Returns a later cursor if retention has taken the stream's last message; otherwise null. */
+    @Nullable Cursor cursorAheadOfTrims(Position sent) {
+      synchronized (SharedTail.this) {
+        long committed = node.watermarks().committedSequence();
+        EventWindow window = windowAfter(sent, lookedUpTo, generation);
+        if (window == null || !node.wholeLog().isTrimmed(sent.sequence())) {
+          return null;
+        }
+        long seen = Math.min(window.lastSequence(), window.nextSequence(sent) - 1);
+        return node.wholeLog().newestCursor(Math.min(seen, committed));
       }
     }
 
@@ -218,7 +248,7 @@ final class SharedTail {
         if (isClosed) {
           return null;
         }
-        EventWindow window = windowAfter(sent);
+        EventWindow window = windowAfter(sent, lookedUpTo, generation);
         Chunk chunk = window == null ? null : window.read(sent, maxEvents, maxBytes);
         if (chunk == null) {
           onDisk.add(this);

@@ -1,5 +1,6 @@
 package io.replog.http.follow;
 
+import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.util.Objects.requireNonNull;
 
 import io.replog.core.Cursor;
@@ -35,8 +36,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Streams the log to one client as server-sent events: first the existing entries, read from disk
  * at the client's pace, then new entries from the {@link SharedTail}. A client that falls behind
- * the shared tail reads the disk again. The shared tail has every entry, so a client that wants
- * only messages always reads the disk.
+ * the shared tail reads the disk again. The shared tail has only messages, so a client that wants
+ * all entries always reads the disk.
  *
  * <p>If the log truncates entries that were already sent, the stream sends an event {@code
  * log-truncated} with the cursor that it continues from. If the node does not know such a cursor,
@@ -186,7 +187,12 @@ final class TailSource implements ChunkSource {
 
   @Override
   public byte[] heartbeat(byte[] usual) {
-    return notice.inPlaceOf(usual);
+    byte[] comment = notice.inPlaceOf(usual);
+    Cursor later = shared == null ? null : requireNonNull(follower).cursorAheadOfTrims(shared);
+    // an id without data is no event, but the client reconnects with it
+    return later == null
+        ? comment
+        : (new String(comment, US_ASCII) + "id: " + later + "\n\n").getBytes(US_ASCII);
   }
 
   @Override
@@ -229,7 +235,7 @@ final class TailSource implements ChunkSource {
       return AGAIN;
     }
     shared = chunk.end();
-    remaining -= chunk.end().sequence() - sent.sequence();
+    remaining -= chunk.events();
     if (chunk.hasMore()) {
       fanOut.hurry();
     }
@@ -240,12 +246,12 @@ final class TailSource implements ChunkSource {
   }
 
   private boolean tryJoin(EntryChunker chunker) {
-    Position sent = new Position(chunker.sequence() - 1, format.lastHash(), null);
-    if (query.showsMessages()
+    Position sent = new Position(chunker.firstSkipped() - 1, format.lastHash(), null);
+    if (!query.showsMessages()
         || chunker.isInsideEntry()
         || repeated != null
         || skipsOlderEntries()
-        || !requireNonNull(follower).tryJoin(sent)) {
+        || !requireNonNull(follower).tryJoin(sent, chunker.sequence() - 1, chunker.generation())) {
       return false;
     }
     firstWanted = 0;
@@ -287,7 +293,7 @@ final class TailSource implements ChunkSource {
     }
     if (chunker.isPaused()) {
       requireNonNull(stream).wake(); // unlike AGAIN, an empty chunk lets a heartbeat pass
-    } else if (chunker.sequence() - 1 == upTo && !query.showsMessages()) {
+    } else if (chunker.sequence() - 1 == upTo && query.showsMessages()) {
       tail.openAfter(upTo);
     }
     return chunk.length == 0 && tryJoin(chunker) ? AGAIN : chunk;
@@ -318,6 +324,10 @@ final class TailSource implements ChunkSource {
       case Location.Found found -> {
         continueAfter(found);
         yield readsOldData() ? AGAIN : nextEvents();
+      }
+      case Location.Unchecked(long sequence) -> {
+        readDiskAfter(sequence, null);
+        yield AGAIN;
       }
       case Location.Truncated(Problem problem, Location.Found common) -> {
         if (common == null) {

@@ -9,6 +9,7 @@ import io.micronaut.http.annotation.PathVariable;
 import io.micronaut.http.annotation.Produces;
 import io.micronaut.serde.annotation.Serdeable;
 import io.replog.history.EntryReader;
+import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.read.EntryListFormat;
@@ -18,6 +19,7 @@ import io.replog.http.read.ReadableLog;
 import io.replog.http.request.QueryParameters;
 import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.route.Permission;
 import io.replog.node.api.MasterApi.EntryTimeline;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Watermarks;
@@ -32,8 +34,11 @@ final class EntryController {
   private final Node node;
   private final ListResponses lists;
   private final ReadableLog log;
+  private final RequestAuthenticator authenticator;
 
-  EntryController(Node node, ListResponses lists, ReadableLog log) {
+  EntryController(
+      Node node, ListResponses lists, ReadableLog log, RequestAuthenticator authenticator) {
+    this.authenticator = authenticator;
     this.node = node;
     this.lists = lists;
     this.log = log;
@@ -97,6 +102,7 @@ final class EntryController {
       MessageFormat format,
       ClientConnection connection) {
     Watermarks marks = node.watermarks();
+    boolean hidesRawText = !authenticator.allows(connection.caller(), Permission.RAW);
     EntryListFormat.Single single =
         new EntryListFormat.Single(
             sequence <= marks.committedSequence(), timeline, format == MessageFormat.NDJSON);
@@ -105,7 +111,8 @@ final class EntryController {
         connection,
         share ->
             new EntryListSource(
-                log.entries(sequence, null, EntryReader.SINGLE_READ_BYTES),
+                log.entries(sequence, null, EntryReader.SINGLE_READ_BYTES)
+                    .hidingRawText(hidesRawText),
                 single,
                 sequence,
                 marks.lastSequence(),

@@ -7,10 +7,10 @@ import io.micronaut.http.MutableHttpResponse;
 import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Get;
 import io.micronaut.http.annotation.Produces;
-import io.replog.config.Show;
 import io.replog.core.Cursor;
 import io.replog.core.Hash;
 import io.replog.history.EntryReader;
+import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.follow.TailStreams;
 import io.replog.http.problem.Problem;
 import io.replog.http.read.CursorLocator;
@@ -25,7 +25,7 @@ import io.replog.http.read.ReadParameters;
 import io.replog.http.read.ReadableLog;
 import io.replog.http.read.SparsePage;
 import io.replog.http.response.ClientConnection;
-import io.replog.http.settings.HttpSettings;
+import io.replog.http.route.Permission;
 import io.replog.node.api.Node;
 import io.replog.node.read.Bounds;
 import io.replog.node.read.ReadQuery;
@@ -48,7 +48,7 @@ final class MessagesController {
   private final ReadableLog log;
   private final TailStreams tails;
   private final CursorLocator cursors;
-  private final Show jsonShows;
+  private final RequestAuthenticator authenticator;
 
   MessagesController(
       Node node,
@@ -57,19 +57,20 @@ final class MessagesController {
       ReadableLog log,
       TailStreams tails,
       CursorLocator cursors,
-      HttpSettings settings) {
+      RequestAuthenticator authenticator) {
     this.node = node;
     this.rules =
         new WaitRules(
             System::nanoTime,
             () -> node.log().firstSequence(),
-            () -> node.watermarks().committedSequence());
+            node::watermarks,
+            () -> node.log().rawRanges().onlyMessagesFrom());
     this.barrier = barrier;
     this.lists = lists;
     this.log = log;
     this.tails = tails;
     this.cursors = cursors;
-    this.jsonShows = settings.messages().show();
+    this.authenticator = authenticator;
   }
 
   @Get
@@ -77,12 +78,11 @@ final class MessagesController {
   CompletableFuture<? extends HttpResponse<?>> list(HttpRequest<?> request) {
     MessageFormat format = MessageFormat.of(request);
     ClientConnection connection = ClientConnection.of(request);
-    // backups and the clients' readers of records use the other formats
-    Show byDefault = format == MessageFormat.JSON ? jsonShows : Show.ENTRIES;
+    boolean mayReadRaw = authenticator.allows(connection.caller(), Permission.RAW);
     ReadQuery query =
         format == MessageFormat.EVENTS
-            ? ReadParameters.ofTail(request)
-            : ReadParameters.ofList(request, byDefault);
+            ? ReadParameters.ofTail(request, mayReadRaw)
+            : ReadParameters.ofList(request, mayReadRaw, node.manualEntries().isEmpty());
     return take(
         format == MessageFormat.EVENTS ? rules.tail(query) : rules.list(query), format, connection);
   }
@@ -125,6 +125,7 @@ final class MessagesController {
     ReadStep ifUnknown = find.ifUnknown();
     return switch (location) {
       case Found found -> take(find.ifFound().apply(found.hash()), format, connection);
+      case Location.Unchecked _ -> take(find.ifFound().apply(null), format, connection);
       case Location.Truncated truncated ->
           CompletableFuture.completedFuture(truncated.problem().response());
       case Location.Unknown unknown ->
@@ -157,7 +158,9 @@ final class MessagesController {
       MessageFormat format,
       Bounds bounds,
       ClientConnection connection) {
-    boolean isSingle = !query.showsMessages() && query.from() == query.end(bounds.last());
+    boolean maySkip =
+        query.showsMessages() && query.from() < node.log().rawRanges().onlyMessagesFrom();
+    boolean isSingle = !maySkip && query.from() == query.end(bounds.last());
     EntryReader entries =
         log.entries(
             query, hash, isSingle ? EntryReader.SINGLE_READ_BYTES : EntryReader.BULK_READ_BYTES);
@@ -191,8 +194,9 @@ final class MessagesController {
     var page =
         new EntryListFormat.Page(from, Math.max(from, end + 1), bounds.last(), bounds.committed());
     EntryListFormat json =
-        query.isSparse()
-            ? new SparsePage(page, query.showsMessages() && !isManual ? entries : null)
+        query.passesHoles()
+            ? new SparsePage(
+                page, query.showsMessages() && !isManual ? entries : null, query.isSparse())
             : page;
     EntryListFormat listFormat = format == MessageFormat.JSON ? json : new EntryListFormat.Lines();
     MutableHttpResponse<?> response = HttpResponse.ok().contentType(format.mediaType());

@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
  * of these holds:
  *
  * <ul>
- *   <li>The entry after the reader's entry has been trimmed.
+ *   <li>The entry after the reader's entry has been trimmed, and the reader may have missed
+ *       something.
  *   <li>Another entry is committed at the same sequence.
  *   <li>This node has rolled the entry back, and an entry of a later epoch is committed. Epochs
  *       never decrease along a log, so the truncated entry cannot follow the committed one.
@@ -55,6 +56,9 @@ public final class CursorLocator {
     /** The log contains the reader's entry. */
     record Found(long sequence, Hash hash) implements Location {}
 
+    /** The hash of the entry is gone, but a reader of messages misses nothing after it. */
+    record Unchecked(long sequence) implements Location {}
+
     /**
      * The reader cannot continue after its entry, because that entry was truncated or the next one
      * was trimmed.
@@ -75,11 +79,11 @@ public final class CursorLocator {
    */
   public CompletableFuture<Location> locate(
       Cursor cursor, ReadQuery query, ClientConnection client) {
-    return lookUp(cursor, false, client)
+    return lookUp(cursor, false, query, client)
         .thenCompose(
             location ->
                 location instanceof Location.Unknown
-                    ? locateAsMaster(cursor, client)
+                    ? locateAsMaster(cursor, query, client)
                     : CompletableFuture.completedFuture(location))
         .thenCompose(location -> withCommonMessage(location, query, client));
   }
@@ -87,7 +91,7 @@ public final class CursorLocator {
   /** Looks up, on a reader thread, the cursor of an entry that this node has sent to the client. */
   public CompletableFuture<Location> locateSent(
       Cursor cursor, ReadQuery query, ClientConnection client) {
-    return lookUp(cursor, true, client)
+    return lookUp(cursor, true, query, client)
         .thenCompose(location -> withCommonMessage(location, query, client));
   }
 
@@ -106,11 +110,13 @@ public final class CursorLocator {
     EntryReader reader =
         entries.entries(upTo + 1, common.hash(), EntryReader.SINGLE_READ_BYTES).onlyMessages();
     return entries
-        .run(new CursorSearch(node.wholeLog(), reader, upTo), client)
+        .run(
+            new CursorSearch(node.wholeLog(), reader, upTo, node.watermarks().committedSequence()),
+            client)
         .thenCompose(
             _ -> {
               Cursor message = requireNonNull(reader.position(upTo));
-              return lookUp(message, true, client)
+              return lookUp(message, true, query, client)
                   .thenApply(
                       found ->
                           found instanceof Location.Found earlier
@@ -120,18 +126,19 @@ public final class CursorLocator {
             });
   }
 
-  private CompletableFuture<Location> locateAsMaster(Cursor cursor, ClientConnection client) {
+  private CompletableFuture<Location> locateAsMaster(
+      Cursor cursor, ReadQuery query, ClientConnection client) {
     CompletableFuture<ReadPermit> pending = new CompletableFuture<>();
     barrier.readIndex(client, pending::complete);
     return pending.thenCompose(
-        permit -> lookUp(cursor, permit instanceof ReadPermit.Granted, client));
+        permit -> lookUp(cursor, permit instanceof ReadPermit.Granted, query, client));
   }
 
   /** A reader without a common position learns where it can begin again. */
   private CompletableFuture<Location> lookUp(
-      Cursor cursor, boolean isComplete, ClientConnection client) {
+      Cursor cursor, boolean isComplete, ReadQuery query, ClientConnection client) {
     return entries
-        .lookUp(cursor.sequence(), client, () -> locate(cursor, isComplete))
+        .lookUp(cursor.sequence(), client, () -> locate(cursor, isComplete, query))
         .thenCompose(
             location ->
                 location instanceof Location.Truncated(Problem problem, Location.Found common)
@@ -151,16 +158,23 @@ public final class CursorLocator {
    * @param isComplete true if this log is known to have had the entry or to have every committed
    *     entry, so that an entry that it lacks has been truncated
    */
-  private Location locate(Cursor cursor, boolean isComplete) {
+  private Location locate(Cursor cursor, boolean isComplete, ReadQuery query) {
     SegmentedLog log = node.log();
     long sequence = cursor.sequence();
     // read before the hash: an uncommitted entry may be replaced by a committed one in between
     long committed = node.watermarks().committedSequence();
-    Hash hash;
+    Hash hash = query.showsMessages() ? node.wholeLog().messages().rememberedHash(sequence) : null;
+    if (hash != null && cursor.isOf(hash)) {
+      return new Location.Found(sequence, hash);
+    }
     try {
       hash = entries.hashAt(sequence, sequence + 1).orElse(null);
     } catch (ProblemException beforeLog) {
-      return new Location.Truncated(beforeLog.problem(), null);
+      return query.showsMessages()
+              && beforeLog.problem().kind() == Kind.TRIMMED
+              && entries.missesNoMessageAfter(cursor)
+          ? new Location.Unchecked(sequence)
+          : new Location.Truncated(beforeLog.problem(), null);
     }
     if (hash != null && cursor.isOf(hash)) {
       return new Location.Found(sequence, hash);

@@ -39,7 +39,7 @@ public final class EntryChunker {
   public EntryChunker(EntryReader entries, EntryFormat format, int maxChunkBytes, Share memory) {
     this.entries = entries;
     this.format = format;
-    this.entryWriter = new EntryJsonWriter(format);
+    this.entryWriter = new EntryJsonWriter(format, entries.hidesRawText());
     this.maxChunkBytes = maxChunkBytes;
     this.memory = memory;
   }
@@ -98,6 +98,16 @@ public final class EntryChunker {
   /** Returns the position after the last entry, see {@link EntryReader#position}. */
   public @Nullable Cursor position(long visibleUpTo) {
     return entries.position(visibleUpTo);
+  }
+
+  /** See {@link EntryReader#firstSkipped}. */
+  public long firstSkipped() {
+    return entries.firstSkipped();
+  }
+
+  /** See {@link EntryReader#generation}. */
+  public long generation() {
+    return entries.generation();
   }
 
   /** Returns the sequence of the next entry. */

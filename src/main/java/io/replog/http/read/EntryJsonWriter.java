@@ -10,6 +10,7 @@ public final class EntryJsonWriter {
   private static final int BETWEEN_ENTRIES = -1;
 
   private final EntryFormat format;
+  private final boolean hidesRawText;
 
   /** Bytes of the current message that are already written, or {@link #BETWEEN_ENTRIES}. */
   private int written = BETWEEN_ENTRIES;
@@ -17,6 +18,14 @@ public final class EntryJsonWriter {
   private boolean isFirst = true;
 
   public EntryJsonWriter(EntryFormat format) {
+    this(format, false);
+  }
+
+  /**
+   * @param hidesRawText whether an entry of a stream or of compaction gets the empty text
+   */
+  EntryJsonWriter(EntryFormat format, boolean hidesRawText) {
+    this.hidesRawText = hidesRawText;
     this.format = format;
   }
 
@@ -37,7 +46,7 @@ public final class EntryJsonWriter {
       isFirst = false;
       written = 0;
     }
-    int rest = entry.payloadLength() - written;
+    int rest = hidesRawText && !entry.isMessage() ? 0 : entry.payloadLength() - written;
     int part = out.textPart(entry.bytes(), entry.payloadAt() + written, rest, maxBytes);
     if (part < rest) {
       written += part;

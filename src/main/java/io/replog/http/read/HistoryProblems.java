@@ -29,15 +29,6 @@ record HistoryProblems(MessageHistory history) {
     return sequence;
   }
 
-  /** Like {@link #requireStart}, for a reader that skips the entries of streams. */
-  long requireStartOfMessages(long sequence) {
-    Result<?> result = history.readMessages(sequence, null, true, Long.MAX_VALUE);
-    if (!(result instanceof Result.Hole)) {
-      var _ = require(result);
-    }
-    return sequence;
-  }
-
   /** Returns {@code last}, or throws the response for a list that would run into a hole. */
   long requireNoHole(long from, long last) {
     Result<Long> result = history.withoutHole(from, last);

@@ -15,9 +15,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Moves the reader of one list with {@code show=messages} to its first message, before the response
- * begins. While the log has only entries of streams, it waits, and then reads just the new ones.
- * Runs on the client's event loop.
+ * Moves the reader of one list of messages to its first message, before the response begins. While
+ * the log has only entries of streams, it waits, and then reads just the new ones. Runs on the
+ * client's event loop.
  */
 public final class MessageWait {
   /** Stands for a wait that has ended without a problem. */
@@ -33,6 +33,11 @@ public final class MessageWait {
   private final Function<Bounds, CompletableFuture<? extends HttpResponse<?>>> answer;
   private final long deadlineNanos;
   private final CompletableFuture<HttpResponse<?>> response = new CompletableFuture<>();
+
+  /**
+   * True after a wait that no change of the log has ended, as for a client that has half-closed.
+   */
+  private boolean isOver;
 
   /**
    * @param needsCursor whether an empty list has a cursor, whose search may read the whole log
@@ -68,8 +73,12 @@ public final class MessageWait {
   /** Each round has futures of its own, because a chain would grow with the appends to streams. */
   private void look(Bounds bounds) {
     long generation = node.log().generation();
+    boolean needsSearch =
+        bounds.manualEntries().isEmpty() && !entries.isBeforeMessage(bounds.last());
+    CompletableFuture<?> searched =
+        needsSearch ? log.run(entries.toNextMessage(bounds.last()), client) : completedFuture(true);
     var _ =
-        log.run(entries.toNextMessage(bounds.last()), client)
+        searched
             .thenCompose(_ -> answerOrWait(bounds, generation))
             .whenComplete(
                 (result, failure) -> {
@@ -84,23 +93,28 @@ public final class MessageWait {
   private CompletableFuture<? extends HttpResponse<?>> answerOrWait(
       Bounds bounds, long generation) {
     boolean isManual = !bounds.manualEntries().isEmpty();
-    if (entries.hasFoundMessage() || (isManual && bounds.last() >= query.from())) {
+    if (isManual
+        ? bounds.last() >= query.from()
+        : entries.hasFoundMessage() || entries.isBeforeMessage(bounds.last())) {
       return answer.apply(bounds);
     }
     Duration left = Duration.ofNanos(deadlineNanos - System.nanoTime());
-    if (!left.isPositive() || barrier.isStopping()) {
-      if (!needsCursor) {
+    if (isOver || !left.isPositive() || barrier.isStopping()) {
+      if (!needsCursor || isManual) {
         return answer.apply(bounds);
       }
-      return log.run(new CursorSearch(node.wholeLog(), entries, bounds.last()), client)
+      return log.run(
+              new CursorSearch(node.wholeLog(), entries, bounds.last(), bounds.committed()), client)
           .thenCompose(_ -> answer.apply(bounds));
     }
+    long wanted = entries.sequence();
     return barrier.read(
-        query.at(entries.sequence(), left),
+        query.at(wanted, left),
         // a message may have taken the place of a skipped entry
         () -> query.concern() == ReadConcern.LOCAL && node.log().generation() != generation,
         client,
         next -> {
+          isOver = next.last() < wanted && node.log().generation() == generation;
           look(next);
           return completedFuture(LOOK_AGAIN);
         });

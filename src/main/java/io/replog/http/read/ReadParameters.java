@@ -1,13 +1,14 @@
 package io.replog.http.read;
 
 import io.micronaut.http.HttpRequest;
-import io.replog.config.Show;
 import io.replog.config.Spelling;
 import io.replog.core.Cursor;
 import io.replog.core.ReadConcern;
+import io.replog.core.Show;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.QueryParameters;
 import io.replog.node.read.ReadQuery;
+import io.replog.node.read.ReadQuery.Shown;
 import java.time.Duration;
 import java.util.List;
 import java.util.Locale;
@@ -30,32 +31,33 @@ public final class ReadParameters {
   /**
    * Parses the query of a list.
    *
-   * @param byDefault applies if the query has no {@code show}
+   * @param mayReadRaw whether the client may read the text of the entries of streams
+   * @param commits false on a node without a cluster, whose entries are never committed
    */
-  public static ReadQuery ofList(HttpRequest<?> request, Show byDefault) {
+  public static ReadQuery ofList(HttpRequest<?> request, boolean mayReadRaw, boolean commits) {
     QueryParameters query = QueryParameters.of(request, PARAMETERS);
-    boolean showsMessages = show(query, byDefault) == Show.MESSAGES;
+    boolean isByNumber = commits && isByNumber(query);
     Cursor after = after(query);
     return new ReadQuery(
         after == null ? from(query) : after.sequence() + 1,
         query.wholeNumber("limit", 1, Long.MAX_VALUE, Long.MAX_VALUE),
-        concern(query, List.of(ReadConcern.values())),
+        concern(query, List.of(ReadConcern.values()), isByNumber),
         query.maxWait("wait", 0),
         query.has("atLeast") ? query.wholeNumber("atLeast", 1, Long.MAX_VALUE, 1) : null,
         after,
         since(query),
         last(query),
-        isSparse(query) || showsMessages,
-        showsMessages);
+        isSparse(query),
+        shown(query, mayReadRaw),
+        isByNumber && !query.has("concern"));
   }
 
   /**
    * Parses the query of a live stream. The header {@code Last-Event-ID} of a client that reconnects
    * overrides the position in the query.
    */
-  public static ReadQuery ofTail(HttpRequest<?> request) {
+  public static ReadQuery ofTail(HttpRequest<?> request, boolean mayReadRaw) {
     QueryParameters query = QueryParameters.of(request, TAIL_PARAMETERS);
-    boolean showsMessages = show(query, Show.ENTRIES) == Show.MESSAGES;
     Cursor after = after(query);
     long from = from(query);
     Long since = since(query);
@@ -74,21 +76,22 @@ public final class ReadParameters {
     return new ReadQuery(
         after == null ? from : after.sequence() + 1,
         query.wholeNumber("limit", 1, Long.MAX_VALUE, Long.MAX_VALUE),
-        concern(query, List.of(ReadConcern.LOCAL, ReadConcern.MAJORITY)),
+        concern(query, List.of(ReadConcern.LOCAL, ReadConcern.MAJORITY), isByNumber(query)),
         Duration.ZERO,
         null,
         after,
         since,
         last,
-        isSparse(query) || showsMessages,
-        showsMessages);
+        isSparse(query),
+        shown(query, mayReadRaw),
+        false);
   }
 
   /** Parses the parameter {@code show}. */
-  public static Show show(QueryParameters query, Show byDefault) {
+  public static Show show(QueryParameters query) {
     String text = query.text("show");
     if (text == null) {
-      return byDefault;
+      return Show.MESSAGES;
     }
     return Stream.of(Show.values())
         .filter(show -> show.name().equalsIgnoreCase(text))
@@ -97,8 +100,21 @@ public final class ReadParameters {
             () -> ProblemException.invalid("parameter \"show\" must be entries or messages"));
   }
 
+  private static Shown shown(QueryParameters query, boolean mayReadRaw) {
+    if (show(query) == Show.MESSAGES) {
+      return Shown.MESSAGES;
+    }
+    return mayReadRaw ? Shown.ENTRIES : Shown.ENTRIES_WITHOUT_TEXT;
+  }
+
+  /** Unlike a cursor, a sequence or a time cannot notice a rollback. */
+  private static boolean isByNumber(QueryParameters query) {
+    return query.has("from") || query.has("since");
+  }
+
   private static boolean isSparse(QueryParameters query) {
-    return query.has("sparse") && query.bool("sparse");
+    return (query.has("sparse") && query.bool("sparse"))
+        || (query.has("show") && show(query) == Show.MESSAGES);
   }
 
   private static long from(QueryParameters query) {
@@ -137,10 +153,11 @@ public final class ReadParameters {
     return query.wholeNumber("last", 0, Long.MAX_VALUE, 0);
   }
 
-  private static ReadConcern concern(QueryParameters query, List<ReadConcern> allowed) {
+  private static ReadConcern concern(
+      QueryParameters query, List<ReadConcern> allowed, boolean isByNumber) {
     String text = query.text("concern");
     if (text == null) {
-      return ReadConcern.LOCAL;
+      return isByNumber ? ReadConcern.MAJORITY : ReadConcern.LOCAL;
     }
     return allowed.stream()
         .filter(concern -> name(concern).equalsIgnoreCase(text))

@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
+import io.replog.core.Cursor;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.history.EntryLookup;
@@ -79,8 +80,8 @@ public final class ReadableLog {
                 client,
                 () ->
                     query.showsMessages()
-                        ? problems.requireStartOfMessages(query.from())
-                        : problems.requireStart(query.from(), query.isSparse()))
+                        ? problems.require(history.startOfMessages(query.from()))
+                        : problems.requireStart(query.from(), query.passesHoles()))
             .thenApply(_ -> query)
         : beforeLocalLog(
             client, () -> query.startingAt(problems.requireTime(history.startSince(since))));
@@ -93,7 +94,7 @@ public final class ReadableLog {
     CompletableFuture<Long> first =
         sequence >= local || local == 1
             ? completedFuture(Math.max(sequence, local))
-            : beforeLocalLog(client, () -> history.startOfLast(sequence, query.isSparse()));
+            : beforeLocalLog(client, () -> history.startOfLast(sequence, query.passesHoles()));
     return first.thenCompose(at -> start(query.at(at, query.maxWait()), client));
   }
 
@@ -116,7 +117,7 @@ public final class ReadableLog {
 
   /** Completes unless a list that is not sparse would run into a hole before its last entry. */
   public CompletableFuture<?> requireNoHole(ReadQuery query, long last, ClientConnection client) {
-    return query.isSparse() || !isCompacted(query.from())
+    return query.passesHoles() || !isCompacted(query.from())
         ? completedFuture(last)
         : beforeLocalLog(client, () -> problems.requireNoHole(query.from(), last));
   }
@@ -134,7 +135,7 @@ public final class ReadableLog {
                 history.mayBeginBefore(since, node.log().start())
                     ? beforeLocalLog(
                         client,
-                        () -> problems.requireTime(history.firstSince(since, query.isSparse())))
+                        () -> problems.requireTime(history.firstSince(since, query.passesHoles())))
                     : completedFuture(found));
   }
 
@@ -156,7 +157,11 @@ public final class ReadableLog {
   /** Like {@link #entries(long, Hash, int)}, with the entries that a query shows. */
   public EntryReader entries(ReadQuery query, @Nullable Hash hashBefore, int readBytes) {
     EntryReader entries = entries(query.from(), hashBefore, readBytes);
-    return query.showsMessages() ? entries.onlyMessages() : entries.sparse(query.isSparse());
+    return query.showsMessages()
+        ? entries.onlyMessages()
+        : entries
+            .sparse(query.isSparse())
+            .hidingRawText(query.shown() == ReadQuery.Shown.ENTRIES_WITHOUT_TEXT);
   }
 
   /**
@@ -323,6 +328,11 @@ public final class ReadableLog {
       return local;
     }
     return Optional.of(problems.require(history.hashAt(sequence, wanted)));
+  }
+
+  /** See {@link MessageHistory#missesNoMessageAfter}. Call it in {@link #lookUp}. */
+  boolean missesNoMessageAfter(Cursor cursor) {
+    return history.missesNoMessageAfter(cursor);
   }
 
   /** Runs work that may read from another machine, and completes on the client's event loop. */

@@ -7,14 +7,15 @@ import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes one response of {@code GET /messages} with {@code sparse=true} or {@code show=messages}.
- * The sequences follow the messages, so the page remembers each run of consecutive ones, in about
- * two bytes.
+ * Writes one response of {@code GET /messages} that may skip entries. The sequences follow the
+ * messages, so the page remembers each run of consecutive ones, in about two bytes. A page that has
+ * skipped nothing leaves them out, unless the client expects them.
  */
 public final class SparsePage implements EntryListFormat {
   private static final int MAX_VARINT_BYTES = 10;
 
   private final Page page;
+  private final boolean expectsSequences;
   private final @Nullable EntryReader reader;
 
   /** The varints of each finished run: its length, and that of the hole after it. */
@@ -29,7 +30,8 @@ public final class SparsePage implements EntryListFormat {
    * @param page the same page in a log without holes
    * @param reader tells where the client continues, if that is not after the cursor; else null
    */
-  public SparsePage(Page page, @Nullable EntryReader reader) {
+  public SparsePage(Page page, @Nullable EntryReader reader, boolean expectsSequences) {
+    this.expectsSequences = expectsSequences;
     this.reader = reader;
     this.page = page;
     this.next = page.from();
@@ -58,6 +60,11 @@ public final class SparsePage implements EntryListFormat {
   @Override
   public boolean beforeEnd(Utf8JsonWriter out, int maxBytes) {
     if (!isListing) {
+      if (!expectsSequences
+          && runs.position() == 0
+          && (reader == null || reader.sequence() == next)) {
+        return true;
+      }
       isListing = true;
       put(runLength);
       runs.flip();

@@ -15,6 +15,11 @@ public enum Permission {
   APPEND("append"),
   /** A token with the role operate. */
   OPERATE("operate"),
+  /**
+   * The text of raw entries, which may be of a deleted stream. A node's certificate, or a token
+   * with the role operate. Unlike {@link #JOIN}, everybody has it in a cluster without tokens.
+   */
+  RAW("operate or node"),
   /** A node's certificate, or a token with the role operate. */
   JOIN("node or operate"),
   /** A node's certificate. */
@@ -37,14 +42,14 @@ public enum Permission {
       case METRICS -> role != null;
       case READ -> role != null && role.covers(Role.READ);
       case APPEND -> role != null && role.covers(Role.APPEND);
-      case OPERATE, JOIN -> role != null && role.covers(Role.OPERATE);
+      case OPERATE, RAW, JOIN -> role != null && role.covers(Role.OPERATE);
       case NODE -> false;
     };
   }
 
   public boolean isGivenToNodes() {
     return switch (this) {
-      case OPEN, METRICS, READ, JOIN, NODE -> true;
+      case OPEN, METRICS, READ, RAW, JOIN, NODE -> true;
       case APPEND, OPERATE -> false;
     };
   }

@@ -54,7 +54,7 @@ public record Route(
   /** Returns the route of a controller. A {@code POST} or {@code PUT} may have the longest body. */
   static Route route(String method, String path, Permission permission, Label label) {
     int maxBodyBytes = method.equals("POST") || method.equals("PUT") ? BodyCollector.MAX_BYTES : 0;
-    boolean mayShowLog = permission == Permission.READ;
+    boolean mayShowLog = permission == Permission.READ || permission == Permission.RAW;
     return new Route(
         method,
         path,

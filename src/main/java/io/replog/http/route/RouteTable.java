@@ -6,6 +6,7 @@ import static io.replog.http.route.Permission.METRICS;
 import static io.replog.http.route.Permission.NODE;
 import static io.replog.http.route.Permission.OPEN;
 import static io.replog.http.route.Permission.OPERATE;
+import static io.replog.http.route.Permission.RAW;
 import static io.replog.http.route.Permission.READ;
 import static io.replog.http.route.Route.route;
 
@@ -56,9 +57,9 @@ public final class RouteTable {
           route("GET", "/secondaries", READ, Label.STATUS),
           route("GET", "/faults", READ, Label.ADMIN),
           route("GET", "/erase", READ, Label.ADMIN),
-          route("GET", "/frames", READ, Label.ADMIN),
-          route("GET", "/kept", READ, Label.ADMIN),
-          route("GET", "/kept/{name}", READ, Label.ADMIN),
+          route("GET", "/frames", RAW, Label.ADMIN),
+          route("GET", "/kept", RAW, Label.ADMIN),
+          route("GET", "/kept/{name}", RAW, Label.ADMIN),
           route("GET", "/nodes/{id}/cluster", READ, Label.DASHBOARD),
           route("GET", "/nodes/{id}/messages", READ, Label.DASHBOARD),
           route("GET", "/nodes/{id}/messages/{sequence}", READ, Label.DASHBOARD),

@@ -21,5 +21,4 @@ public record HttpSettings(
     HttpLimits limits,
     AllowedHosts hosts,
     ProxyTimeouts proxy,
-    NodeSettings.Messages messages,
     NodeSettings.Streams streams) {}

@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
  * @param after cursor to continue after; null if the client named a sequence
  * @param since time of the first entry, in milliseconds since 1970 UTC; null for none
  * @param last number of entries before the end with which to begin; null for another start
- * @param isSparse whether the read passes over the holes of a compacted log
- * @param showsMessages whether the read also skips the entries of streams and of compaction
+ * @param isSparse whether the client expects gaps, so that a JSON list always has its sequences
+ * @param shown which entries the client gets
+ * @param awaitsCommit whether a list first waits briefly until the node's entries are committed
  */
 public record ReadQuery(
     long from,
@@ -31,7 +32,19 @@ public record ReadQuery(
     @Nullable Long since,
     @Nullable Long last,
     boolean isSparse,
-    boolean showsMessages) {
+    Shown shown,
+    boolean awaitsCommit) {
+
+  /** What a read does with raw entries: those of streams and of compaction. */
+  public enum Shown {
+    /** It skips them, and passes over holes. */
+    MESSAGES,
+    /** It shows them. */
+    ENTRIES,
+    /** It shows them with an empty text, because the client may not read deleted streams. */
+    ENTRIES_WITHOUT_TEXT
+  }
+
   /** The {@link #from} of a read from the beginning of the log. */
   public static final long FROM_START = 0;
 
@@ -46,8 +59,17 @@ public record ReadQuery(
           null,
           null,
           null,
-          true,
-          true);
+          false,
+          Shown.MESSAGES,
+          false);
+
+  public boolean showsMessages() {
+    return shown == Shown.MESSAGES;
+  }
+
+  public boolean passesHoles() {
+    return isSparse || showsMessages();
+  }
 
   public boolean lacksStart() {
     return from == FROM_START && since == null;
@@ -78,7 +100,24 @@ public record ReadQuery(
         since,
         last,
         isSparse,
-        showsMessages);
+        shown,
+        awaitsCommit);
+  }
+
+  /** Returns a query that waits until a sequence is committed. */
+  ReadQuery waitingForCommit(long sequence, Duration wait) {
+    return new ReadQuery(
+        sequence,
+        limit,
+        ReadConcern.MAJORITY,
+        wait,
+        null,
+        null,
+        null,
+        null,
+        isSparse,
+        shown,
+        false);
   }
 
   /**
@@ -86,7 +125,7 @@ public record ReadQuery(
    */
   public ReadQuery at(long sequence, Duration wait) {
     return new ReadQuery(
-        sequence, limit, concern, wait, atLeast, after, since, last, isSparse, showsMessages);
+        sequence, limit, concern, wait, atLeast, after, since, last, isSparse, shown, awaitsCommit);
   }
 
   /** Returns this query without a waiting time. */

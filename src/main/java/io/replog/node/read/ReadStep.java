@@ -34,19 +34,19 @@ public sealed interface ReadStep {
   /**
    * Looks for the entry of a cursor, and fails if that entry is truncated.
    *
-   * @param ifFound gets the entry's hash
+   * @param ifFound gets the entry's hash; null if the reader may continue without it
    * @param ifUnknown follows if this node cannot tell yet; null if the read then fails
    */
   record FindCursor(
       ReadQuery query,
       Cursor cursor,
-      Function<Hash, ReadStep> ifFound,
+      Function<@Nullable Hash, ReadStep> ifFound,
       @Nullable ReadStep ifUnknown)
       implements ReadStep {}
 
   /**
-   * Responds with a list. A list with {@code show=messages} first spends the query's time on
-   * waiting for a message.
+   * Responds with a list. A list of messages first spends the query's time on waiting for a
+   * message.
    *
    * @param hashBefore hash of the entry before the first one, which the log must still contain;
    *     null if the client named no cursor

@@ -2,6 +2,7 @@ package io.replog.node.read;
 
 import io.replog.core.Cursor;
 import io.replog.core.Hash;
+import io.replog.node.api.Node.Watermarks;
 import io.replog.node.read.ReadStep.Await;
 import io.replog.node.read.ReadStep.FindCursor;
 import io.replog.node.read.ReadStep.FindLastMessages;
@@ -13,6 +14,7 @@ import io.replog.node.read.ReadStep.SendTail;
 import java.time.Duration;
 import java.util.function.Function;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,23 +25,35 @@ import org.jspecify.annotations.Nullable;
  * first entry.
  */
 public final class WaitRules {
+  /** A secondary learns of a commit within a round trip, unless the master has no quorum. */
+  private static final Duration COMMIT_WAIT = Duration.ofSeconds(1);
+
   private final LongSupplier nanoClock;
   private final LongSupplier firstSequence;
-  private final LongSupplier committedSequence;
+  private final Supplier<Watermarks> marks;
+  private final LongSupplier onlyMessagesFrom;
 
-  /** Both sequences are those of this node's log. */
+  /**
+   * All sequences are those of this node's log.
+   *
+   * @param onlyMessagesFrom returns a sequence from which every entry is a message
+   */
   public WaitRules(
-      LongSupplier nanoClock, LongSupplier firstSequence, LongSupplier committedSequence) {
+      LongSupplier nanoClock,
+      LongSupplier firstSequence,
+      Supplier<Watermarks> marks,
+      LongSupplier onlyMessagesFrom) {
     this.nanoClock = nanoClock;
     this.firstSequence = firstSequence;
-    this.committedSequence = committedSequence;
+    this.marks = marks;
+    this.onlyMessagesFrom = onlyMessagesFrom;
   }
 
   /** Returns the first step of a list. */
   public ReadStep list(ReadQuery query) {
     Long last = query.last();
     if (last == null) {
-      return new FindStart(query, this::listFromStart);
+      return afterCommit(query, new FindStart(query, this::listFromStart));
     }
     return new Await(
         onlyForAtLeast(query),
@@ -56,6 +70,23 @@ public final class WaitRules {
         query,
         started ->
             started.since() == null ? new SendTail(started) : skipToTime(started, SendTail::new));
+  }
+
+  /**
+   * Lets a list wait for the commit of the entries that it could show. A secondary learns of a
+   * commit after the master has answered, and would otherwise hide a message right after its {@code
+   * w=all}.
+   */
+  private ReadStep afterCommit(ReadQuery query, ReadStep next) {
+    Watermarks now = marks.get();
+    boolean endsAtLimit =
+        query.since() == null
+            && query.atLeast() == null
+            && (!query.passesHoles() || query.from() >= onlyMessagesFrom.getAsLong());
+    long needed = endsAtLimit ? query.end(now.lastSequence()) : now.lastSequence();
+    return query.awaitsCommit() && needed > now.committedSequence()
+        ? new Await(query.waitingForCommit(needed, COMMIT_WAIT), _ -> next)
+        : next;
   }
 
   private static ReadStep findLast(
@@ -87,7 +118,7 @@ public final class WaitRules {
    * first uncommitted one, because a rollback can put newer entries in its place.
    */
   private ReadStep skipToTime(ReadQuery query, Function<ReadQuery, ReadStep> next) {
-    long uncommitted = Math.max(query.from(), committedSequence.getAsLong() + 1);
+    long uncommitted = Math.max(query.from(), marks.get().committedSequence() + 1);
     return new FindTime(
         query, found -> next.apply(query.at(Math.min(found, uncommitted), query.maxWait())));
   }

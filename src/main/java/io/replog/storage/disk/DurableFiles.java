@@ -138,6 +138,12 @@ public final class DurableFiles {
     return channel -> Channels.newOutputStream(channel).write(text.getBytes(UTF_8));
   }
 
+  /** Gives a file another name in its directory. Fails if a file has that name. */
+  public static void rename(Path file, Path target) throws IOException {
+    Files.move(file, target);
+    syncDirectory(parent(target));
+  }
+
   /** Deletes a file, if it exists. */
   public static void delete(Path file) throws IOException {
     // the file may be missing because a process has deleted it, and has died before its fsync

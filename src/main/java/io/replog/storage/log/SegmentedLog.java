@@ -46,6 +46,7 @@ public final class SegmentedLog {
   private final LogReader reader;
   private final SealedSegments sealedSegments;
   private final FsyncGuard fsyncGuard;
+  private final RawRanges rawRanges;
   private final int segmentBytes;
   private final Set<String> unreadableRollbacks = ConcurrentHashMap.newKeySet();
   private volatile LogView view;
@@ -57,6 +58,7 @@ public final class SegmentedLog {
     this.disk = disk;
     this.mark = mark;
     this.view = recovered;
+    this.rawRanges = new RawRanges(recovered);
     this.segmentBytes = options.segmentBytes();
     this.fsyncGuard = new FsyncGuard(disk.describe(LogFiles.LOG));
     this.writer = new SegmentWriter(disk, options);
@@ -173,6 +175,7 @@ public final class SegmentedLog {
       undo(before, created, e);
       throw new DiskFullException(disk.describe(LogFiles.LOG), e);
     }
+    rawRanges.onAppend(before.lastHash(), frames);
     publish(before, after, created);
   }
 
@@ -308,6 +311,7 @@ public final class SegmentedLog {
       throw StorageException.of(disk.describe(LogFiles.LOG), e); // nothing has changed
     }
     try {
+      rawRanges.onTruncation(after);
       view = after;
       Hash hash = sequence == 0 || after.lastHash() == null ? Mark.NO_HASH : after.lastHash();
       mark.lowerTo(sequence, hash); // first: the mark on disk is never above the end of the log
@@ -379,6 +383,7 @@ public final class SegmentedLog {
       throw fail(e);
     }
     view = before.trimmedTo(start, before.sealed().subList(dropped.size(), before.sealed().size()));
+    rawRanges.onTrim(start.sequence());
     files.deleteOldest(dropped, start.sequence());
     LOG.info("log trimmed: firstSequence={} was={}", start.sequence(), before.first());
     return start.sequence();
@@ -425,6 +430,7 @@ public final class SegmentedLog {
     }
     try {
       LogView after = before.emptiedAt(start, start.hashBefore());
+      rawRanges.onRestart(after);
       mark.moveStart(now -> Mark.emptyAt(start), () -> view = after);
       fsyncGuard.force(() -> files.deleteAll(before, start.sequence()));
     } catch (IOException e) {
@@ -518,6 +524,11 @@ public final class SegmentedLog {
   /** Returns a cursor that begins at a sequence. The log need not have this sequence yet. */
   public LogCursor cursor(long from) {
     return new LogCursor(reader, from);
+  }
+
+  /** Returns the ranges that are known to have no message. */
+  public RawRanges rawRanges() {
+    return rawRanges;
   }
 
   /** Returns a lookup for many single entries. */

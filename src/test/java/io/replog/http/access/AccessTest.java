@@ -3,11 +3,15 @@ package io.replog.http.access;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.replog.core.Hash;
+import io.replog.evidence.Receipt;
 import io.replog.http.harness.Api;
+import io.replog.http.harness.FakeNode;
 import io.replog.http.route.Permission;
 import io.replog.http.route.Route;
 import io.replog.http.route.RouteTable;
 import io.replog.node.api.Faults;
+import io.replog.node.api.MasterApi.ReceiptResult;
 import io.replog.replication.http.PeerHttp;
 import io.replog.trust.ClientPolicy;
 import io.replog.trust.MutualTls;
@@ -29,6 +33,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
@@ -157,7 +162,7 @@ class AccessTest {
           case READ -> Set.of("read", "append", "operate", "a node");
           case APPEND -> Set.of("append", "operate");
           case OPERATE -> Set.of("operate");
-          case JOIN -> Set.of("operate", "a node");
+          case RAW, JOIN -> Set.of("operate", "a node");
           case NODE -> Set.of("a node");
         };
     boolean known = Set.of("metrics", "read", "append", "operate", "a node").contains(caller);
@@ -227,6 +232,27 @@ class AccessTest {
     if (!known) {
       assertThat(answer.headers().firstValue("WWW-Authenticate").orElse(""))
           .startsWith("Bearer realm=");
+    }
+  }
+
+  @Test
+  void onlyAnOperatorGetsTheReceiptOfARawEntry() {
+    api.node.appendToStream("first part", "secret");
+    long raw = api.node.log().lastSequence();
+    Hash hash = api.node.log().lastHash();
+    var receipt =
+        new Receipt(FakeNode.CLUSTER, raw, 1, 1, null, "secret", hash, hash, hash, 3, List.of());
+    var before = api.node.receipting;
+    api.node.receipting = new ReceiptResult.Given(() -> Optional.of(receipt));
+    String path = "/messages/" + raw + "/receipt";
+    String appender = "Bearer " + TOKENS.get(Role.APPEND);
+    try {
+      assertThat(api.get(path, "Authorization", appender).problem()).isEqualTo("forbidden");
+      assertThat(api.get("/messages/1/receipt", "Authorization", appender).status()).isEqualTo(200);
+      assertThat(api.get(path, "Authorization", "Bearer " + TOKENS.get(Role.OPERATE)).body())
+          .contains("secret");
+    } finally {
+      api.node.receipting = before;
     }
   }
 

@@ -3,7 +3,6 @@ package io.replog.http.append;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.micronaut.http.HttpRequest;
-import io.replog.config.Show;
 import io.replog.http.admin.FaultsBody;
 import io.replog.http.admin.ManualEntryBody;
 import io.replog.http.admin.SecondaryBody;
@@ -54,7 +53,7 @@ public final class RequestFuzz {
       case 2 -> SecondaryBody.read(bytes);
       case 3 -> ManualEntryBody.read(bytes);
       case 4 -> QueryParameters.parse("from", new String(bytes, UTF_8), 1, Long.MAX_VALUE);
-      case 5 -> ReadParameters.ofList(HttpRequest.GET("/messages?" + encoded(bytes)), Show.ENTRIES);
+      case 5 -> ReadParameters.ofList(HttpRequest.GET("/messages?" + encoded(bytes)), true, true);
       default ->
           QueryParameters.of(HttpRequest.GET("/frames?" + encoded(bytes)), List.of("from", "upTo"));
     }

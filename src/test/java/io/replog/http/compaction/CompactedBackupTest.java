@@ -110,8 +110,31 @@ class CompactedBackupTest {
     load(1);
     compact(false);
     String before = Files.readString(file);
-    assertThat(export(1)).contains("compaction has passed", "new file");
-    assertThat(Files.readString(file)).isEqualTo(before);
+    assertThat(export(0)).contains("Compaction has passed", "backup.ndjson.until-");
+    assertImportIsEqual();
+    try (var files = Files.list(directory)) {
+      assertThat(files.filter(one -> !one.equals(file)))
+          .singleElement()
+          .satisfies(aside -> assertThat(aside).content().isEqualTo(before));
+    }
+    assertThat(export(0)).doesNotContain("Compaction has passed");
+  }
+
+  @Test
+  void anExportFailsIfATrimHasTakenAMessageThatItsFileLacks() throws Exception {
+    export(0);
+    String before = Files.readString(file);
+    load(1);
+    compact(false);
+    catalog = Records.with(catalog, "messagesFrom", catalog.boundary());
+    source.node.kept().directory().save(catalog);
+    source.node.kept().publish(catalog);
+
+    assertThat(export(1)).contains("a trim or retention has taken later entries");
+    try (var files = Files.list(directory)) {
+      assertThat(files).containsExactly(file);
+    }
+    assertThat(file).content().isEqualTo(before);
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.replog.http.compaction;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.InstanceOfAssertFactories.LIST;
 
 import io.replog.archive.Archive;
 import io.replog.archive.ArchiveException;
@@ -14,7 +15,6 @@ import io.replog.client.ProblemException;
 import io.replog.client.Read;
 import io.replog.client.ReplogClient;
 import io.replog.client.TailListener;
-import io.replog.config.Show;
 import io.replog.core.Cursor;
 import io.replog.core.Entry;
 import io.replog.core.Frame;
@@ -54,7 +54,7 @@ public class HolesTest {
   private static final String LINES = "application/x-ndjson";
   private static final String EVENTS = "text/event-stream";
 
-  @AutoClose private Api api = Api.start();
+  @AutoClose private final Api api = Api.start();
   private final List<Catalog.File> files = new ArrayList<>();
   private final List<Entry> entries = new ArrayList<>();
   private final List<Integer> readable = new ArrayList<>();
@@ -128,7 +128,8 @@ public class HolesTest {
     assertThat(
             api.post("/messages", "{\"message\":\"a\"}", "Prefer", "return=representation").json())
         .containsKey("sequence")
-        .doesNotContainKey("messages");
+        .extractingByKey("messages", LIST)
+        .hasSize(readable.size() + 1);
   }
 
   @Test
@@ -156,19 +157,26 @@ public class HolesTest {
   }
 
   @Test
-  void aMissingFileOrCatalogIsNeverAHole() throws Exception {
+  void aMissingFileIsNeverAHole() throws Exception {
     compact("m -", "m - m");
     api.node.kept().directory().retain(Set.of(files.getFirst().name()));
     for (String path : List.of("/3", "?from=2", "?from=3&sparse=true", "?since=1003", "?last=3")) {
-      assertThat(api.get("/messages" + path).status()).as(path).isEqualTo(503);
+      assertThat(api.get(ofEntries("/messages" + path)).status()).as(path).isEqualTo(503);
     }
     for (String start : List.of("after=" + cursor(1), "last=3")) {
       assertThat(list("show=messages&" + start)).as(start).containsEntry("status", 503);
     }
     assertThatThrownBy(() -> api.stream("/messages?sparse=true").readAllBytes())
         .isInstanceOf(IOException.class);
+  }
 
+  @Test
+  void aMissingCatalogIsNeverAHole() throws Exception {
+    write("m - m - m");
     api.node.kept().expectCatalog(true);
+    api.node.log().restartAt(boundary);
+    append("m");
+    append("m");
     for (String path : List.of("/messages", "/messages/1", "/hash/1", "/messages?since=0")) {
       assertThat(api.get(path).status()).as(path).isEqualTo(503);
     }
@@ -207,15 +215,15 @@ public class HolesTest {
   }
 
   @Test
-  void theSettingListsTheMessagesOfACompactedLog() throws Exception {
-    api.close();
-    api = Api.showing(Show.MESSAGES);
-    Object beginning = list("").get("cursor");
+  void aPlainListHasTheMessagesOfACompactedLog() throws Exception {
+    Object beginning = messages("").get("cursor");
     compact("- s m - m -");
     api.node.appendToStream("s");
 
-    assertThat(list("after=" + beginning)).containsEntry("sequences", readable);
-    assertThat(list("")).containsEntry("sequences", readable).containsEntry("cursor", cursor(8));
+    assertThat(messages("after=" + beginning)).containsEntry("sequences", readable);
+    assertThat(messages(""))
+        .containsEntry("sequences", readable)
+        .containsEntry("cursor", cursor(8));
     for (String start : List.of("", "&from=1")) {
       assertThat(list("show=entries" + start))
           .containsEntry("status", 410)
@@ -230,7 +238,7 @@ public class HolesTest {
   @Test
   void aListThatAStepOvertakesBreaksOff() throws Exception {
     write("L ".repeat(100) + "- m");
-    try (InputStream list = api.stream("/messages")) {
+    try (InputStream list = api.stream("/messages?show=entries")) {
       compact();
       assertThatThrownBy(list::readAllBytes).isInstanceOf(IOException.class);
     }
@@ -243,7 +251,7 @@ public class HolesTest {
   }
 
   @Test
-  void theClientSkipsOnlyOnRequest() throws Exception {
+  void theClientPassesHolesUnlessItShowsEntries() throws Exception {
     compact("m - m -");
     try (var client = new ReplogClient(URI.create("http://127.0.0.1:" + api.port()))) {
       List<Long> seen = new ArrayList<>();
@@ -270,10 +278,12 @@ public class HolesTest {
             }
           };
       Read all = new Read(0, null, null);
-      assertThatThrownBy(() -> client.read(all, _ -> {})).isInstanceOf(ProblemException.class);
-      assertThatThrownBy(() -> client.tail(0, null, listener)).isInstanceOf(ProblemException.class);
-      client.log().sparse().read(all, entry -> seen.add(entry.sequence()));
-      client.log().sparse().tail(2, null, listener);
+      assertThatThrownBy(() -> client.log().showEntries().read(all, _ -> {}))
+          .isInstanceOf(ProblemException.class);
+      assertThatThrownBy(() -> client.log().showEntries().tail(0, null, listener))
+          .isInstanceOf(ProblemException.class);
+      client.read(all, entry -> seen.add(entry.sequence()));
+      client.tail(2, null, listener);
       assertThat(seen).containsExactly(1L, 1L, 3L, 5L, 6L, 3L, 5L, 6L);
       assertThat(client.log().sparse().startOfLast(4, null)).isOne();
     }
@@ -341,12 +351,23 @@ public class HolesTest {
     return Cursor.of(sequence, entry(sequence).hash()).toString();
   }
 
-  private Map<String, Object> list(String query) {
+  private Map<String, Object> messages(String query) {
     return api.get("/messages?" + query).json();
   }
 
+  private Map<String, Object> list(String query) {
+    return api.get(ofEntries("/messages?" + query)).json();
+  }
+
+  /** Lets a list show all entries, unless it names what it shows. */
+  private static String ofEntries(String path) {
+    return path.startsWith("/messages?") && !path.contains("show=")
+        ? path.replace("?", "?show=entries&")
+        : path;
+  }
+
   private List<Integer> sequences(String query, String type) {
-    Api.Answer answer = api.get("/messages?" + query, "Accept", type);
+    Api.Answer answer = api.get(ofEntries("/messages?" + query), "Accept", type);
     assertThat(answer.status()).as("%s: %s", query, answer.body()).isEqualTo(200);
     return Pattern.compile("\\{\"sequence\":(\\d+)")
         .matcher(answer.body())
@@ -356,7 +377,7 @@ public class HolesTest {
   }
 
   private void assertTrimmed(String path, int first) {
-    assertThat(api.get(path).json())
+    assertThat(api.get(ofEntries(path)).json())
         .as(path)
         .containsEntry("type", "urn:replog:problem:trimmed")
         .containsEntry("firstSequence", first);

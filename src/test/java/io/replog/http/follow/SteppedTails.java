@@ -62,7 +62,18 @@ public final class SteppedTails {
       client.useSmallBuffers();
     }
     var query =
-        new ReadQuery(1, limit, concern, Duration.ZERO, null, null, null, null, false, false);
+        new ReadQuery(
+            1,
+            limit,
+            concern,
+            Duration.ZERO,
+            null,
+            null,
+            null,
+            null,
+            false,
+            ReadQuery.Shown.MESSAGES,
+            false);
     var fanOut = new FanOut(client.channel().eventLoop(), node::watermarks);
     var log = new ReadableLog(node, readers::add, readers::add);
     var neverRuns = new NodeThread(client.channel().eventLoop(), System::nanoTime, _ -> {});
@@ -103,6 +114,10 @@ public final class SteppedTails {
         // step has recorded the chunk
       }
       return this;
+    }
+
+    public String heartbeat() {
+      return new String(source.heartbeat(":\n\n".getBytes(UTF_8)), UTF_8);
     }
 
     public boolean isShared() {

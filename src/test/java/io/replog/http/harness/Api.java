@@ -13,7 +13,6 @@ import io.micronaut.web.router.Router;
 import io.netty.channel.Channel;
 import io.replog.cli.cluster.TemporaryDirectory;
 import io.replog.config.HttpLimits;
-import io.replog.config.Show;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.request.StreamPath;
 import io.replog.http.route.Route.Handler;
@@ -172,14 +171,6 @@ public final class Api implements AutoCloseable {
   public static Api withPeers(PeerHttp peers) {
     return new Api(
         new FakeNodeContext(true, null, HttpLimits.DEFAULT, LOOPBACK, PATIENT, peers).start());
-  }
-
-  /** A server with the setting replog.messages.show. */
-  public static Api showing(Show show) {
-    return new Api(
-        new FakeNodeContext(
-                true, null, HttpLimits.DEFAULT, LOOPBACK, PATIENT, new PeerHttp(null), show)
-            .start());
   }
 
   public static Api withoutFaults() {

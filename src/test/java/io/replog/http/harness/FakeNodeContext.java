@@ -6,7 +6,6 @@ import io.micronaut.context.DefaultApplicationContextBuilder;
 import io.replog.config.HttpLimits;
 import io.replog.config.NodeSettings;
 import io.replog.config.Settings;
-import io.replog.config.Show;
 import io.replog.http.settings.AllowedHosts;
 import io.replog.http.settings.HttpSettings;
 import io.replog.http.settings.ProxyTimeouts;
@@ -49,17 +48,6 @@ public final class FakeNodeContext extends DefaultApplicationContextBuilder {
       AllowedHosts hosts,
       ProxyTimeouts proxy,
       PeerHttp peers) {
-    this(faults, tracing, limits, hosts, proxy, peers, Show.ENTRIES);
-  }
-
-  FakeNodeContext(
-      boolean faults,
-      URI tracing,
-      HttpLimits limits,
-      AllowedHosts hosts,
-      ProxyTimeouts proxy,
-      PeerHttp peers,
-      Show show) {
     Path directory;
     try {
       directory = Files.createTempDirectory("replog-api-");
@@ -81,7 +69,6 @@ public final class FakeNodeContext extends DefaultApplicationContextBuilder {
             limits,
             hosts,
             proxy,
-            new NodeSettings.Messages(show),
             Settings.defaults(NodeSettings.Streams.class)),
         new ReplicationEndpoint(
             HttpPeerTransport.DEFAULT_QUEUE_LIMIT_BYTES, new OldPeers(System::nanoTime)),

@@ -6,7 +6,6 @@ import static org.awaitility.Awaitility.await;
 
 import io.replog.client.Read;
 import io.replog.client.ReplogClient;
-import io.replog.config.Show;
 import io.replog.core.Cursor;
 import io.replog.history.CursorSearch;
 import io.replog.history.EntryReader;
@@ -20,6 +19,7 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.net.URI;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** {@code show=messages}, on a node that has it as its setting. {@link HolesTest} adds holes. */
+/** Reads show only messages. {@link HolesTest} adds holes. */
 @Timeout(120)
 @Tag("slow")
 class ShowMessagesTest {
@@ -40,7 +40,7 @@ class ShowMessagesTest {
   private static final String EVENTS = "text/event-stream";
   private static final String HEADER = "\u001estream append chat\nhi";
 
-  @AutoClose private static final Api api = Api.showing(Show.MESSAGES);
+  @AutoClose private static final Api api = Api.start();
   private final FakeNode node = api.node;
 
   @BeforeEach
@@ -77,7 +77,7 @@ class ShowMessagesTest {
   }
 
   @Test
-  void theSettingAppliesOnlyToJsonLists() throws Exception {
+  void onlyShowEntriesHasTheEntriesOfStreams() throws Exception {
     node.append("a");
     node.appendToStream(HEADER);
 
@@ -85,12 +85,16 @@ class ShowMessagesTest {
     assertThat(list("show=entries"))
         .containsEntry("messages", List.of("a", HEADER))
         .doesNotContainKey("sequences");
-    assertThat(sequences("limit=2", LINES)).containsExactly(1, 2);
-    assertThat(sequences("limit=2", EVENTS)).containsExactly(1, 2);
+    assertThat(sequences("limit=2", LINES)).containsExactly(1);
+    assertThat(sequences("limit=1&last=1", EVENTS)).containsExactly(1);
+    assertThat(sequences("show=entries&limit=2", LINES)).containsExactly(1, 2);
+    assertThat(sequences("show=entries&limit=2", EVENTS)).containsExactly(1, 2);
+    assertThat(list("")).containsEntry("sequences", List.of(1));
+    assertThat(list("limit=1")).as("nothing is skipped").doesNotContainKey("sequences");
     try (var client = new ReplogClient(URI.create("http://127.0.0.1:" + api.port()))) {
       List<Long> seen = new ArrayList<>();
-      client.read(new Read(0, null, null), entry -> seen.add(entry.sequence()));
-      client.log().showMessages().read(new Read(0, null, null), one -> seen.add(one.sequence()));
+      client.log().showEntries().read(new Read(0, null, null), entry -> seen.add(entry.sequence()));
+      client.read(new Read(0, null, null), one -> seen.add(one.sequence()));
       assertThat(seen).containsExactly(1L, 2L, 1L);
     }
     assertThat(
@@ -127,9 +131,8 @@ class ShowMessagesTest {
     node.append("a");
     for (String start : List.of("after=" + cursor(1), "last=0", "last=0&concern=linearizable")) {
       var poll = poll(start);
-      long read = node.reads.bytes();
       node.appendToStream(HEADER);
-      await().until(() -> node.reads.bytes() > read && node.listeners() == 1);
+      await().during(Duration.ofMillis(100)).until(() -> !poll.isDone() && node.listeners() == 1);
       node.append("b");
       assertThat(poll.join().json()).containsEntry("messages", List.of("b"));
     }
@@ -220,8 +223,43 @@ class ShowMessagesTest {
     runInShortSteps(search);
     assertThat(search.start()).isOne();
     var atEnd = new EntryReader(node.log(), last + 1, EntryReader.BULK_READ_BYTES).onlyMessages();
-    runInShortSteps(new CursorSearch(node.wholeLog(), atEnd, last));
+    runInShortSteps(new CursorSearch(node.wholeLog(), atEnd, last, last));
     assertThat(atEnd.position(last)).hasToString(cursor(messages.getLast()));
+  }
+
+  @Test
+  void entriesThatAreKnownToBeNoMessagesCostNoRead() {
+    for (int i = 0; i < 3; i++) {
+      node.append("m");
+      for (int frame = 0; frame < 100; frame++) {
+        node.appendToStream("x".repeat(100_000));
+      }
+    }
+    for (String query : List.of("", "last=3", "since=0")) {
+      long before = node.reads.bytes();
+      assertThat(list(query)).containsEntry("sequences", List.of(1, 102, 203));
+      assertThat(node.reads.bytes() - before).as("of 30 MB, for %s", query).isLessThan(4_000_000);
+    }
+  }
+
+  @Test
+  void aReaderByNumberSeesOnlyCommittedEntries() {
+    node.append("a");
+    node.appendUncommitted("lost");
+
+    assertThat(list("")).containsEntry("messages", List.of("a", "lost"));
+    assertThat(list("from=1&concern=local")).containsEntry("messages", List.of("a", "lost"));
+    assertThat(api.get("/nodes/master-0/messages?from=2").json())
+        .containsEntry("messages", List.of("lost"));
+    assertThat(list("since=0")).containsEntry("messages", List.of("a"));
+    assertThat(list("from=1")).containsEntry("messages", List.of("a")).containsEntry("next", 2);
+
+    var tail = api.later(api.request("/messages?from=2&limit=1", "Accept", EVENTS).build());
+    await().until(() -> node.listeners() == 1);
+    node.cutAfter(1);
+    node.append("acknowledged");
+    assertThat(list("from=2")).containsEntry("messages", List.of("acknowledged"));
+    assertThat(tail.join().body()).contains("acknowledged").doesNotContain("lost");
   }
 
   /** A step may read the index, one buffer, and the long frame that begins in it. */

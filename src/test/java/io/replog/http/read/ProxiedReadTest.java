@@ -114,7 +114,8 @@ class ProxiedReadTest {
   @Test
   void aListOverHttp10ThatIsCutEndsWithAReset() throws IOException {
     try (Socket socket = api.connect()) {
-      String request = "GET /messages HTTP/1.0\r\nAccept: application/x-ndjson\r\n\r\n";
+      String request =
+          "GET /messages?show=entries HTTP/1.0\r\nAccept: application/x-ndjson\r\n\r\n";
       socket.getOutputStream().write(request.getBytes(UTF_8));
       assertThat(socket.getInputStream().readNBytes(12)).asString(UTF_8).isEqualTo("HTTP/1.0 200");
 

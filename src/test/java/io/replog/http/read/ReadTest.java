@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.micronaut.http.HttpRequest;
-import io.replog.config.Show;
 import io.replog.core.Cursor;
 import io.replog.http.harness.Api;
 import io.replog.http.harness.Api.Answer;
@@ -215,7 +214,7 @@ class ReadTest {
   @CsvSource({"60000, 45000", "45001, 45000", "44999, 44999", "0, 0"})
   void theLongestPollEndsBeforeProxiesTimeOut(long requestedMs, long waitedMs) {
     assertThat(
-            ReadParameters.ofList(HttpRequest.GET("/messages?wait=" + requestedMs), Show.ENTRIES)
+            ReadParameters.ofList(HttpRequest.GET("/messages?wait=" + requestedMs), true, true)
                 .maxWait())
         .hasMillis(waitedMs);
   }

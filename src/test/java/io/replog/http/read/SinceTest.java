@@ -84,7 +84,7 @@ class SinceTest {
     assertThat(api.get("/messages?since=1006&concern=majority").json())
         .containsEntry("messages", List.of())
         .containsEntry("next", 5);
-    assertThat(messages(api.get("/messages?since=1006&limit=1", "Accept", EVENTS)))
+    assertThat(messages(api.get("/messages?since=1006&limit=1&concern=local", "Accept", EVENTS)))
         .containsExactly("m6");
   }
 

@@ -338,7 +338,7 @@ class ClientProducersIT {
   /** Returns the ids of all producers that the log has. */
   private static Set<String> producerIds(NodeApi api) {
     return Pattern.compile(" producer=([^,]+),")
-        .matcher(api.get("/messages?sparse=true").expect(200).body())
+        .matcher(api.get("/messages?show=entries&sparse=true").expect(200).body())
         .results()
         .map(id -> URLDecoder.decode(id.group(1), UTF_8))
         .collect(Collectors.toSet());

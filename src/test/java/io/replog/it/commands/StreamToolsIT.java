@@ -148,7 +148,9 @@ class StreamToolsIT {
 
     assertThat(run(0, new byte[0], true, "stream read \u001b[2J")).isEqualTo("\\u001b" + text);
     assertThat(run(0, new byte[0], true, "stream list")).contains("\\u001b[2J");
-    assertThat(master.api().messages()).noneMatch(entry -> entry.matches("(?s).*2J.* base64.*"));
+    assertThat(master.api().records())
+        .map(entry -> entry.text("message"))
+        .noneMatch(entry -> entry.matches("(?s).*2J.* base64.*"));
   }
 
   @Test

@@ -164,7 +164,8 @@ class ErasureIT {
     long before = api.append("live-head").sequence();
     List<EventStream> followers = new ArrayList<>();
     for (TestNode node : cluster.nodes()) {
-      followers.add(EventStream.open(node.api(), "/messages?sparse=true&from=" + before));
+      followers.add(
+          EventStream.open(node.api(), "/messages?show=entries&sparse=true&from=" + before));
       assertThat(followers.getLast().next().data()).contains("live-head");
     }
     api.send("PUT", "/v1/stream/dead-name", "text/plain", "dead-body".getBytes(ISO_8859_1))
@@ -216,7 +217,7 @@ class ErasureIT {
     List<String> paths =
         new ArrayList<>(
             List.of(
-                "/messages?sparse=true&show=all&from=1",
+                "/messages?sparse=true&show=entries&from=1",
                 "/v1/streams",
                 "/v1/stream/dead-name",
                 "/kept",
@@ -224,7 +225,9 @@ class ErasureIT {
     for (long sequence = first; sequence <= last; sequence++) {
       paths.addAll(
           List.of(
-              "/messages/" + sequence, "/frames?from=" + sequence, "/messages?from=" + sequence));
+              "/messages/" + sequence,
+              "/frames?from=" + sequence,
+              "/messages?show=entries&from=" + sequence));
     }
     Set<String> words = new TreeSet<>();
     for (String path : paths) {
@@ -234,7 +237,7 @@ class ErasureIT {
       }
     }
     try (EventStream tail =
-        EventStream.open(node.api(), "/messages?sparse=true&from=" + (first + 1))) {
+        EventStream.open(node.api(), "/messages?show=entries&sparse=true&from=" + (first + 1))) {
       for (String data = "";
           !data.contains("live-tail");
           search(data.getBytes(ISO_8859_1), words)) {

@@ -298,7 +298,8 @@ public final class FaultClients implements AutoCloseable {
 
   private void records(NodeApi node, String concern) {
     long first = Math.max(1, highestSequence - RECENT);
-    String path = "/messages?concern=%s&from=%d&limit=%d".formatted(concern, first, 2 * RECENT);
+    String path =
+        "/messages?concern=%s&from=%d&limit=%d&show=entries".formatted(concern, first, 2 * RECENT);
     Answer answer = node.records(path);
     if (answer.status() == 503) {
       return;

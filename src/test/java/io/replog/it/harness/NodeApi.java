@@ -109,9 +109,9 @@ public record NodeApi(URI url, @Nullable String token) {
     return get("/messages").expect(200).json().strings("messages");
   }
 
-  /** Returns all records, in order. */
+  /** Returns the records of all entries, also those of streams, in order. */
   public List<Json> records() {
-    return get("/messages", "Accept", "application/x-ndjson")
+    return get("/messages?show=entries", "Accept", "application/x-ndjson")
         .expect(200)
         .body()
         .lines()

@@ -51,7 +51,9 @@ class DashboardStreamsIT {
             .secondaries(1)
             .faults()
             .setting("REPLOG_HEARTBEAT", "100ms")
-            .setting("REPLOG_MESSAGES_SHOW", "messages") // the page shows all entries anyway
+            .setting(
+                "REPLOG_MESSAGES_SHOW",
+                "entries") // a node that still has the setting of 0.11.0 starts
             .setting("REPLOG_SEGMENT_SIZE", "1MiB")
             .setting("REPLOG_RETENTION_BYTES", "1MiB")
             .setting("REPLOG_DEDUPLICATION_WINDOW_BYTES", "1MiB")

@@ -22,7 +22,11 @@ class WaitRulesTest {
   private final List<Long> timestamps = new ArrayList<>(List.of(10L, 20L, 30L));
   private final TreeMap<Long, Runnable> events = new TreeMap<>();
   private final WaitRules rules =
-      new WaitRules(() -> this.nowMillis * 1_000_000, () -> 1, () -> this.committed);
+      new WaitRules(
+          () -> this.nowMillis * 1_000_000,
+          () -> 1,
+          () -> new Watermarks(timestamps.size(), this.committed),
+          () -> 1);
   private long committed = 3;
   private long nowMillis;
   private boolean isStopping;
@@ -35,6 +39,21 @@ class WaitRulesTest {
   private Long since;
   private Long last;
   private boolean showsMessages;
+  private boolean awaitsCommit;
+
+  @Test
+  void aListByNumberWaitsBrieflyForTheCommitOfWhatTheNodeHas() {
+    from = 2;
+    committed = 1;
+    concern = MAJORITY;
+    wait = Duration.ZERO;
+    awaitsCommit = true;
+    events.put(100L, () -> committed = 2);
+    appendAt(150, 40);
+    events.put(200L, () -> committed = 3);
+    assertThat(list()).isEqualTo("2..3 at 200 ms");
+    assertThat(list()).as("entry 4 is never committed").isEqualTo("2..3 at 1200 ms");
+  }
 
   @Test
   void aListThatHasItsFirstEntryDoesNotWait() {
@@ -188,7 +207,17 @@ class WaitRulesTest {
 
   private ReadQuery query() {
     return new ReadQuery(
-        from, Long.MAX_VALUE, concern, wait, atLeast, after, since, last, false, showsMessages);
+        from,
+        Long.MAX_VALUE,
+        concern,
+        wait,
+        atLeast,
+        after,
+        since,
+        last,
+        false,
+        showsMessages ? ReadQuery.Shown.MESSAGES : ReadQuery.Shown.ENTRIES,
+        awaitsCommit);
   }
 
   private String list() {

@@ -1,20 +1,15 @@
 package io.replog.sim.compaction;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.replog.core.Cursor;
-import io.replog.core.Hash;
+import io.replog.core.Entry;
 import io.replog.core.stream.StreamOutcome;
-import io.replog.history.CursorSearch;
 import io.replog.history.EntryReader;
 import io.replog.history.LastMessages;
 import io.replog.history.LogTruncatedException;
-import io.replog.history.Reach;
 import io.replog.history.Result;
-import io.replog.history.Search;
-import io.replog.history.WholeLog;
 import io.replog.node.api.MasterApi;
 import io.replog.sim.harness.Scenario;
 import io.replog.sim.harness.SimNode;
@@ -36,39 +31,20 @@ class MessageReadersTest {
   private final Scenario run = new Scenario(2, 2);
   private final List<String> sent = new ArrayList<>();
 
-  /** A client that reads one page at a time, each from any node. */
+  /** A {@link MessageFollower} that begins with no message, as {@code last=0} does. */
   private static final class Client {
     private final List<String> read = new ArrayList<>();
-    private Cursor cursor;
+    private final MessageFollower follower;
 
-    /** Begins with no message, as {@code last=0} does. */
-    Client(SimNode node) throws IOException {
-      readPage(node, new EntryReader(node.node().log(), node.committed() + 1, READ_BYTES), 1);
+    Client(SimNode node) {
+      follower = new MessageFollower(node.committed() + 1);
+      readPage(node, 1);
     }
 
-    void readPage(SimNode node, int limit) throws IOException {
-      long at = cursor.sequence();
-      Hash hash = node.node().log().hashAt(at).orElse(null);
-      if (hash == null) {
-        Result<Hash> kept = node.node().wholeLog().messages().hashAt(at, at + 1);
-        assertThat(kept)
-            .as("the hash of %s on %s", cursor, node.id())
-            .isInstanceOf(Result.Found.class);
-        hash = ((Result.Found<Hash>) kept).value();
-      }
-      assertThat(cursor.isOf(hash)).isTrue();
-      readPage(node, EntryReader.after(node.node().log(), at, hash, READ_BYTES), limit);
-    }
-
-    private void readPage(SimNode node, EntryReader entries, int limit) throws IOException {
-      WholeLog whole = node.node().wholeLog();
-      EntryReader reader = entries.through(whole).onlyMessages();
-      List<String> page = take(reader, node.committed(), limit);
-      if (page.isEmpty()) {
-        finish(new CursorSearch(whole, reader, node.committed()));
-      }
-      read.addAll(page);
-      cursor = reader.position(node.committed());
+    void readPage(SimNode node, int limit) {
+      List<Entry> page = follower.readPage(node, node.node().wholeLog(), limit);
+      assertThat(page).as("the page at %d on %s", follower.next(), node.id()).isNotNull();
+      page.forEach(entry -> read.add(entry.message()));
     }
   }
 
@@ -111,7 +87,7 @@ class MessageReadersTest {
     for (int count = 0; count <= sent.size() + 1; count++) {
       var search =
           new LastMessages(run.active().node().wholeLog(), count, run.active().committed());
-      finish(search);
+      MessageFollower.finish(search);
       assertThat(take(reader(search.start()), run.active().committed(), Integer.MAX_VALUE))
           .isEqualTo(sent.subList(Math.max(0, sent.size() - count), sent.size()));
     }
@@ -145,6 +121,50 @@ class MessageReadersTest {
         .isInstanceOfSatisfying(
             LogTruncatedException.class,
             stop -> assertThat(stop.result()).isInstanceOf(Result.GivenUp.class));
+  }
+
+  @Test
+  void aFollowerOutlastsTheTrimOfItsLastMessageAndRestartsAfterwards() throws IOException {
+    Client client = new Client(run.active());
+    run.commit(run.active(), "first");
+    client.readPage(run.active(), 9);
+    EntryReader open = reader(1);
+    assertThat(take(open, run.active().committed(), 2)).containsExactly("first");
+
+    compact();
+    trim();
+    assertThat(take(open, run.active().committed(), 1)).isEmpty();
+    client.readPage(run.active(), 9);
+    for (SimNode node : run.cluster().nodes()) {
+      node.kill();
+      node.start();
+      run.converge();
+    }
+    compact();
+    run.commit(run.active(), "second");
+    compact();
+    readWhenAvailable(client, run.active(), 9);
+    assertThat(client.read).containsExactly("first", "second");
+  }
+
+  @Test
+  void aCursorInAHoleIsRefusedIfItCouldSkipAMessage() {
+    run.commit(run.active(), "first");
+    churn();
+    long raw = run.active().committed();
+    Cursor ofOtherLog = new Cursor(raw, 0);
+    compact();
+    assertThat(run.active().node().wholeLog().messages().missesNoMessageAfter(ofOtherLog))
+        .isFalse();
+  }
+
+  private void trim() {
+    SimNode master = run.active();
+    long before = master.node().log().firstSequence();
+    MasterApi.TrimResult trim = run.answer(then -> master.node().trim(master.committed(), then));
+    assertThat(trim).isInstanceOf(MasterApi.TrimResult.Done.class);
+    assertThat(master.node().wholeLog().messages().start().sequence())
+        .isGreaterThanOrEqualTo(before);
   }
 
   /** A node that still fetches a file of compaction answers 503, and the client tries again. */
@@ -199,21 +219,6 @@ class MessageReadersTest {
   }
 
   private static List<String> take(EntryReader reader, long upTo, int limit) throws IOException {
-    List<String> messages = new ArrayList<>();
-    while (messages.size() < limit) {
-      finish(reader.toNextMessage(upTo));
-      if (!reader.hasFoundMessage()) {
-        break;
-      }
-      reader.allowLongReads(true);
-      messages.add(new String(reader.next(upTo).entry().payload(), UTF_8));
-    }
-    return messages;
-  }
-
-  private static void finish(Search search) throws IOException {
-    for (Reach reach = Reach.SHORT; reach != null; ) {
-      reach = search.step(reach);
-    }
+    return MessageFollower.take(reader, upTo, limit).stream().map(Entry::message).toList();
   }
 }

@@ -3,6 +3,7 @@ package io.replog.sim.seeds;
 import io.replog.core.Entry;
 import io.replog.core.Seat;
 import io.replog.node.api.CompactionApi;
+import io.replog.sim.compaction.FollowerInvariants;
 import io.replog.sim.compaction.ForgettingChecks;
 import io.replog.sim.compaction.ForgettingClients;
 import io.replog.sim.compaction.ForgettingInvariants;
@@ -24,7 +25,8 @@ import java.util.function.BooleanSupplier;
 
 /**
  * What a {@link Simulation} has only in the {@link Swarm}: the {@link ForgettingClients} with their
- * checks, erasures, the archive, and an operator who turns compaction on late.
+ * checks, followers of messages, erasures, the archive, and an operator who turns compaction on
+ * late.
  */
 final class SwarmFeatures {
   /**
@@ -45,6 +47,7 @@ final class SwarmFeatures {
   private final ForgettingClients clients;
   private final ForgettingChecks checks;
   private final ForgettingInvariants invariants;
+  private final FollowerInvariants followers;
   private final Set<Hazard> occurred = EnumSet.noneOf(Hazard.class);
   private List<Seat> seats = List.of();
   private long epoch = 1;
@@ -74,6 +77,7 @@ final class SwarmFeatures {
     this.invariants =
         new ForgettingInvariants(
             clock, clients, checks, profile.has(Hazard.ARCHIVE) ? archive : null, this::members);
+    this.followers = new FollowerInvariants(checks, profile.has(Hazard.ARCHIVE));
     archive.longestWaitNanos >>= random.nextInt(5);
     archive.store.reportsMd5 = random.nextBoolean();
     archive.losesResponses = profile.has(Hazard.ARCHIVE_OUTAGES);
@@ -120,6 +124,7 @@ final class SwarmFeatures {
 
   void started(SimNode node) {
     invariants.started(node);
+    followers.started(node);
   }
 
   void afterTurn(SimNode node) {
@@ -131,6 +136,7 @@ final class SwarmFeatures {
     while (checked < model.committed.size()) {
       Entry entry = model.committed.get(checked++);
       invariants.onCommitted(entry);
+      followers.onCommitted(entry);
       if (ForgettingModel.concerns(entry) && hasClients) {
         noteFeatures(StreamText.of(entry));
       }
@@ -159,6 +165,7 @@ final class SwarmFeatures {
     if (invariants.met.contains("file missing")) {
       throw new Violation("F1", "a node cannot read all streams after the faults");
     }
+    cluster.nodes().forEach(followers::read);
     invariants.checkAges();
     if (searchedSeal > 0) {
       cluster.masters().forEach(node -> invariants.checkErased(node, searchedSeal));
@@ -212,6 +219,7 @@ final class SwarmFeatures {
     SimNode reader = cluster.nodes().get(random.nextInt(cluster.nodes().size()));
     if (!reader.busy()) {
       invariants.checkReads(reader, List.of(clients.name(), clients.name(), clients.name()));
+      followers.read(reader);
     }
   }
 

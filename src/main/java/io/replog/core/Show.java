@@ -1,4 +1,4 @@
-package io.replog.config;
+package io.replog.core;
 
 import java.util.Locale;
 

@@ -1,0 +1,122 @@
+package io.replog.cli.backup;
+
+import static java.nio.file.StandardOpenOption.CREATE_NEW;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import io.replog.cli.terminal.CommandFailedException;
+import io.replog.client.ClientException;
+import io.replog.client.ProblemException;
+import io.replog.client.Read;
+import io.replog.client.ReplogClient;
+import io.replog.core.Entry;
+import io.replog.storage.disk.DurableFiles;
+import java.io.IOException;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.LinkOption;
+import java.nio.file.Path;
+import java.util.Set;
+import java.util.UUID;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Replaces an export whose end compaction has passed, for {@link ExportCommand}. It writes and
+ * checks a whole new export, and only then moves the old file aside. It never deletes the old file.
+ *
+ * @param last the last entry of the old file
+ * @param lastMessage the last message in the old file's log, whose hash compaction keeps
+ */
+record ExportRenewal(ReplogClient client, Path file, Entry last, @Nullable Entry lastMessage) {
+  /** Writes a whole export, and returns its last sequence. */
+  interface Export {
+    long writeTo(ExportSink sink) throws ClientException, IOException;
+  }
+
+  /** Returns the report for the user. */
+  String run(Export export) throws ClientException, IOException {
+    requireSameLog(last);
+    if (lastMessage != null) {
+      requireSameLog(lastMessage);
+    }
+    requireLaterMessages();
+    Path old = file.toRealPath();
+    Path draft = old.resolveSibling("." + old.getFileName() + "." + UUID.randomUUID());
+    long[] end = {0};
+    Path aside;
+    try {
+      DurableFiles.edit(
+          draft,
+          Set.of(CREATE_NEW, READ, WRITE),
+          channel -> {
+            end[0] = export.writeTo(new ExportSink.ToFile(channel));
+            check(channel, end[0]);
+          },
+          DurableFiles.OWNER_ONLY);
+      requireLaterMessages(); // a trim may have overtaken the export
+      aside = unusedName(old);
+      DurableFiles.rename(old, aside);
+    } catch (ClientException | IOException | RuntimeException e) {
+      try {
+        DurableFiles.delete(draft);
+      } catch (IOException notDeleted) {
+        e.addSuppressed(notDeleted);
+      }
+      throw e;
+    }
+    DurableFiles.rename(draft, old);
+    return ("Compaction has passed entry %d, with which %s ended. Moved that file to %s%n"
+            + "Exported the whole log up to entry %d to %2$s")
+        .formatted(last.sequence(), file, aside, end[0]);
+  }
+
+  /** Compaction forgets the hashes of most stream entries, and then the node cannot tell. */
+  private void requireSameLog(Entry entry) throws ClientException {
+    try {
+      if (!client.hashAt(entry.sequence()).equals(entry.hash().toString())) {
+        throw ExportCommand.differentLog(file.toString(), entry);
+      }
+    } catch (ProblemException e) {
+      if (e.problem().status() != 410) {
+        throw e;
+      }
+    }
+  }
+
+  private void requireLaterMessages() throws ClientException {
+    try {
+      client.read(new Read(last.sequence() + 1, 1L, "majority"), _ -> {});
+    } catch (ProblemException e) {
+      if (e.problem().status() != 410) {
+        throw e;
+      }
+      throw new CommandFailedException(
+          "%s ends with entry %d, and a trim or retention has taken later entries; export to a new file"
+              .formatted(file, last.sequence()));
+    }
+  }
+
+  private void check(FileChannel channel, long end) throws IOException {
+    var lines = new ExportedLines(Channels.newInputStream(channel.position(0)), "the new export");
+    while (lines.next() != null) {
+      // next() verifies the entry
+    }
+    Entry written = lines.last();
+    if (lines.needsMore()
+        || written == null
+        || written.sequence() != end
+        || end < last.sequence()) {
+      throw new CommandFailedException("the new export is incomplete; repeat the command");
+    }
+  }
+
+  private Path unusedName(Path old) {
+    String name = old.getFileName() + ".until-" + last.sequence();
+    Path aside = old.resolveSibling(name);
+    for (int n = 2; Files.exists(aside, LinkOption.NOFOLLOW_LINKS); n++) {
+      aside = old.resolveSibling(name + "-" + n);
+    }
+    return aside;
+  }
+}

@@ -246,7 +246,7 @@ groups:
           severity: warning
         annotations:
           summary: The stream {{ $labels.stream }} holds the retention of replog back
-          description: The log grows beyond its retention while this stream needs its oldest entries. replog.compaction.enabled ends that.
+          description: The log grows beyond its retention while this stream needs its oldest entries. Compaction ends that, unless it is off or waits.
           runbook: docs/operate/disk-space.md#a-stream-holds-retention-back
       - alert: ReplogDiskNearsReserve
         expr: replog_streams_disk_free_bytes < replog_streams_disk_warning_bytes

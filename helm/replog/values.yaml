@@ -179,8 +179,9 @@ retention:
   absentAfter: ""
 
 compaction:
-  # -- Free the disk space of deleted streams, even behind older live data.
-  enabled: false
+  # -- Compaction frees the disk space of deleted streams. Null: it begins with the first stream. `true` begins it at
+  # once, also in a log of plain messages, and `false` holds or pauses it
+  enabled: null
 
 streams:
   # -- While the table of streams is over three quarters full, the master forgets the keys and producers that have been
@@ -195,7 +196,7 @@ log:
   level: ""
 
 erase:
-  # -- Cron schedule of a job that runs `replog erase`: `0 3 * * 0`. Requires `compaction.enabled`; with
+  # -- Cron schedule of a job that runs `replog erase`: `0 3 * * 0`. With
   # `auth.existingSecret`, `client-token` needs the role `operate`. Empty: no job
   schedule: ""
   # -- Agree that each erasure deletes the earlier restore points of the archive. Required with an archive

@@ -451,9 +451,9 @@ a namespace such as "tools" it is also a public domain, whose owner could reach 
   value: {{ .Values.quorumAppend.enabled | quote }}
 - name: REPLOG_FAULTS_ENABLED
   value: {{ .Values.faults.enabled | quote }}
-{{- if (.Values.compaction).enabled }}
+{{- with include "replog.compaction" . }}
 - name: REPLOG_COMPACTION_ENABLED
-  value: "true"
+  value: {{ quote . }}
 {{- end }}
 {{- with (.Values.streams).producerAge }}
 - name: REPLOG_STREAMS_PRODUCER_AGE
@@ -674,4 +674,18 @@ priorityClassName: {{ toYaml . }}
 imagePullSecrets:
   {{- toYaml . | nindent 2 }}
 {{- end }}
+{{- end -}}
+
+{{/*
+"true" or "false" for REPLOG_COMPACTION_ENABLED, or nothing. --reuse-values carries false from 0.11.0, where it was the
+default, so a variable in extraEnv wins over false.
+*/}}
+{{- define "replog.compaction" -}}
+{{- $isInExtraEnv := false -}}
+{{- range .Values.extraEnv -}}
+{{- $isInExtraEnv = or $isInExtraEnv (eq .name "REPLOG_COMPACTION_ENABLED") -}}
+{{- end -}}
+{{- if and (kindIs "bool" (.Values.compaction).enabled) (not $isInExtraEnv) -}}
+{{- .Values.compaction.enabled -}}
+{{- end -}}
 {{- end -}}

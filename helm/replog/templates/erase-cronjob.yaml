@@ -1,7 +1,7 @@
 {{- $erase := .Values.erase -}}
 {{- if ($erase).schedule -}}
-{{- if not (.Values.compaction).enabled -}}
-{{- fail "erase.schedule requires compaction.enabled" -}}
+{{- if eq (include "replog.compaction" .) "false" -}}
+{{- fail "erase.schedule needs compaction, but compaction.enabled is false; set it to null" -}}
 {{- end -}}
 {{- if (.Values.archive).readOnly -}}
 {{- fail "erase.schedule: an erasure must delete in the archive, but archive.readOnly is set" -}}

@@ -342,7 +342,7 @@ spec:
             {{- $routing | nindent 12 }}
           annotations:
             summary: The stream {{ "{{ $labels.stream }}" }} holds the retention of {{ $name }} back
-            description: The log grows beyond its retention while this stream needs its oldest entries. replog.compaction.enabled ends that.
+            description: The log grows beyond its retention while this stream needs its oldest entries. Compaction ends that, unless it is off or waits.
             {{- include "replog.runbook" (list $ "docs/operate/disk-space.md#a-stream-holds-retention-back") | nindent 12 }}
         - alert: ReplogDiskNearsReserve
           expr: replog_streams_disk_free_bytes{ {{- $nodes }}} < replog_streams_disk_warning_bytes{ {{- $nodes }}}

@@ -602,7 +602,7 @@ paths:
       summary: Create a stream or a fork
       description: >-
         The Content-Type, by default application/octet-stream, becomes that of the stream. Any media type
-        is allowed. A body is the first append. The Replog-Max headers need replog.compaction.enabled, and the response echoes them.
+        is allowed. A body is the first append. The response echoes the Replog-Max headers.
       parameters:
         - {$ref: "#/components/parameters/StreamName"}
         - name: Stream-TTL
@@ -817,7 +817,7 @@ paths:
       tags: [streams]
       operationId: cutStream
       summary: Make a stream forget everything before an offset
-      description: Needs replog.compaction.enabled, and the role append. Existing forks keep their data.
+      description: Needs the role append. Existing forks keep their data.
       parameters:
         - {$ref: "#/components/parameters/StreamName"}
       requestBody:
@@ -1028,7 +1028,7 @@ paths:
       tags: [operating]
       operationId: erase
       summary: Begin to erase all dead stream data from the disks and the archive
-      description: Needs replog.compaction.enabled. The erasure is complete once erasedBefore of GET /erase has reached the returned sequence.
+      description: The erasure is complete once erasedBefore of GET /erase has reached the returned sequence.
       requestBody:
         content:
           application/json:

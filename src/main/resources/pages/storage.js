@@ -176,8 +176,8 @@ function oldest(lead) {
 /** @param {Partial<Compaction>} progress */
 function compaction({ state, liveBytes = 0, deadBytes = 0, heldBy } = {}) {
   if (state === undefined) {
-    return [paragraph('Compaction is off, so the master does not count live and dead bytes.'),
-      hint('With ', h('code', {}, 'replog.compaction.enabled'), ', the disks free the space of deleted streams.')];
+    return [paragraph('Compaction has not begun, so the master does not count live and dead bytes.'),
+      hint('It begins with the first stream, unless ', h('code', {}, 'replog.compaction.enabled'), ' is false.')];
   }
   return [
     figures([
@@ -216,7 +216,7 @@ function erasure({ erasedBefore, erasureWaitsFor } = {}) {
     erasureWaitsFor !== undefined && note('warn', 'An erasure runs:', sentence(erasureWaitsFor)),
     erasedBefore ? paragraph(`The stream data that was dead at entry ${number(erasedBefore)} is erased.`)
       : erasureWaitsFor === undefined && paragraph('No erasure has run.'),
-    hint(h('code', {}, 'replog erase'), ' removes deleted streams from every disk and from the archive. It needs compaction.'),
+    hint(h('code', {}, 'replog erase'), ' removes deleted streams from every disk and from the archive.'),
   ];
 }
 

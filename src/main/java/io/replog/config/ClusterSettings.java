@@ -24,7 +24,7 @@ public record ClusterSettings(
     int port,
     Path data,
     boolean faultsEnabled,
-    boolean compacts,
+    CompactionMode compaction,
     boolean needsHostCheck) {
   public int secondaries() {
     return delays.size();

@@ -50,7 +50,7 @@ public record NodeSettings(
     Storage storage,
     Retention retention,
     Archive archive,
-    boolean compacts,
+    CompactionMode compaction,
     boolean faultsEnabled,
     Diagnostics diagnostics,
     @Nullable Kubernetes kubernetes,

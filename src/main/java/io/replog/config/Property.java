@@ -149,12 +149,13 @@ public record Property<T>(
           .describedAs(
               "The node stops when the process with this id ends. `replog cluster` sets it.");
   public static final Property<Boolean> COMPACTION =
-      NODE.setting("compaction.enabled", bool(), "false")
+      NODE.setting("compaction.enabled", bool())
           .flag("--compaction", Scope.MASTER)
           .describedAs(
               "The active master frees the disk space of deleted streams, even behind older live"
-                  + " data. Once this has been on, the data has a newer format for good."
-                  + " `false` then pauses it.");
+                  + " data. Without this setting, compaction begins with the first stream, and the"
+                  + " data then has format 2 for good. `true` begins it at once, and `false` holds"
+                  + " or pauses it.");
   public static final Property<Boolean> FAULTS =
       NODE.setting("faults.enabled", bool(), "false")
           .describedAs(

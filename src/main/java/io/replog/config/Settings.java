@@ -190,7 +190,7 @@ public final class Settings {
         group(NodeSettings.Storage.class),
         group(NodeSettings.Retention.class),
         group(NodeSettings.Archive.class, find(Property.ARCHIVE_URL).orElse(null)),
-        get(Property.COMPACTION),
+        compaction(),
         get(Property.FAULTS),
         group(NodeSettings.Diagnostics.class),
         KubernetesProperty.settings(this, kind, declared() != null),
@@ -313,7 +313,7 @@ public final class Settings {
         port,
         clusterData(),
         !isSet(Property.FAULTS) || get(Property.FAULTS),
-        get(Property.COMPACTION),
+        compaction(),
         !isSet(AccessProperty.TOKENS_FILE)
             && find(AccessProperty.HOSTS).orElse(List.of()).isEmpty()
             && !get(Property.HOST).equals("127.0.0.1"));
@@ -322,6 +322,12 @@ public final class Settings {
   /** Returns the directory that contains the data directories of {@code replog cluster}. */
   public Path clusterData() {
     return find(Property.DATA).orElse(Path.of("replog-data"));
+  }
+
+  private CompactionMode compaction() {
+    return find(Property.COMPACTION)
+        .map(isOn -> isOn ? CompactionMode.AT_ONCE : CompactionMode.OFF)
+        .orElse(CompactionMode.WITH_STREAMS);
   }
 
   private @Nullable List<URI> declared() {

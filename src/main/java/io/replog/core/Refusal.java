@@ -44,7 +44,7 @@ public sealed interface Refusal {
   /** An import of stream frames is not possible, or not like this. */
   record BadImport(String why) implements Refusal {}
 
-  /** A cap, a cut or an erasure needs {@code replog.compaction.enabled}. */
+  /** A cap, a cut or an erasure needs compaction, which the operator has turned off. */
   record CompactionOff() implements Refusal {}
 
   /** The write concern asks for more copies than the cluster has. */

@@ -256,7 +256,7 @@ public final class PeerMessageCodec {
               .id(m.clusterId())
               .id(m.store())
               .flag(m.isFenced())
-              .textOrNull(m.unused())
+              .textOrNull(m.oldMaster())
               .number(m.firstSequence())
               .flag(m.hasCatalog())
               .flag(m.knowsOfNoCatalog())

@@ -324,7 +324,7 @@ public final class NodeServer {
         settings.diagnostics().appendLog(),
         settings.retention(),
         settings.streams(),
-        settings.compacts(),
+        settings.compaction(),
         settings.home());
   }
 

@@ -163,6 +163,30 @@ class ChartOperationsTest {
         .noneMatch(object -> object.kind().equals("CronJob"));
   }
 
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "{} |",
+        "compaction: {enabled: true} | true",
+        "compaction: {enabled: false} | false",
+        "{compaction: {enabled: false}, extraEnv: [{name: REPLOG_COMPACTION_ENABLED, value: 'on'}]}"
+            + " | on"
+      })
+  void theMastersGetTheChoiceOfCompactionOnce(String values, String expected) throws IOException {
+    Manifest master =
+        Chart.one(objects(values), "Deployment", "replog-master")
+            .podSpecs()
+            .getFirst()
+            .parts("containers")
+            .getFirst();
+
+    assertThat(master.parts("env"))
+        .filteredOn(one -> one.text("name").equals("REPLOG_COMPACTION_ENABLED"))
+        .map(one -> one.text("value"))
+        .isEqualTo(expected == null ? List.of() : List.of(expected));
+  }
+
   @Test
   void aScheduleAddsAJobThatErasesWithTheTokenOfTheRelease() throws IOException {
     String values =
@@ -180,7 +204,7 @@ class ChartOperationsTest {
     assertThat(container.text("env")).contains("REPLOG_TOKEN_FILE");
     ChartTest.assertRestricted(container);
     assertThatThrownBy(() -> objects(values.formatted(false, true)))
-        .hasMessageContaining("requires compaction.enabled");
+        .hasMessageContaining("compaction.enabled is false");
     assertThatThrownBy(() -> objects(values.formatted(true, false)))
         .hasMessageContaining("restore points");
   }

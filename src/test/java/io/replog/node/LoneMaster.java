@@ -4,6 +4,7 @@ import io.replog.Records;
 import io.replog.archive.Archive;
 import io.replog.archive.ObjectStore;
 import io.replog.config.AppendLogMode;
+import io.replog.config.CompactionMode;
 import io.replog.config.NodeSettings;
 import io.replog.config.Settings;
 import io.replog.node.api.Faults;
@@ -84,7 +85,7 @@ final class LoneMaster implements NodeLoop {
             new NodeSettings.Retention(retainedBytes, retainedAge, NodeSettings.Retention.NEVER),
             new NodeSettings.Streams(
                 streamsEnabled, streamMemory, producerAge, Duration.ofSeconds(1)),
-            compacts,
+            compacts ? CompactionMode.AT_ONCE : CompactionMode.OFF,
             null);
     LogOptions options = new LogOptions(segmentBytes, 256, 512, 2);
     node =

@@ -2,6 +2,7 @@ package io.replog.cli.cluster;
 
 import io.replog.cli.access.KeyFiles;
 import io.replog.config.ClusterSettings;
+import io.replog.config.CompactionMode;
 import io.replog.config.HostNames;
 import io.replog.config.NodeKind;
 import java.io.IOException;
@@ -78,8 +79,9 @@ public record NodePlan(
     if (!settings.host().equals("127.0.0.1")) {
       arguments.addAll(List.of("--host", settings.host()));
     }
-    if (kind == NodeKind.MASTER && settings.compacts()) {
-      arguments.add("--compaction");
+    if (kind == NodeKind.MASTER && settings.compaction() != CompactionMode.WITH_STREAMS) {
+      arguments.add(
+          settings.compaction() == CompactionMode.OFF ? "--compaction=false" : "--compaction");
     }
     arguments.addAll(further);
     return new NodePlan(

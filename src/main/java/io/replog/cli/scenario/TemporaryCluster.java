@@ -7,6 +7,7 @@ import io.replog.cli.cluster.NodeProcess;
 import io.replog.cli.cluster.TemporaryDirectory;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.config.ClusterSettings;
+import io.replog.config.CompactionMode;
 import io.replog.config.NodeKind;
 import io.replog.config.Property;
 import io.replog.config.Settings;
@@ -74,7 +75,7 @@ final class TemporaryCluster implements ScenarioCluster, ScenarioCluster.Process
                 first,
                 directory,
                 true,
-                false,
+                CompactionMode.WITH_STREAMS,
                 false),
             directory);
     this.members =

@@ -120,7 +120,8 @@ public record Problem(Kind kind, String detail, Map<String, Object> facts) {
   public static Problem compactionOff() {
     return new Problem(
         Kind.CONFLICT,
-        "caps, cuts and erasure need replog.compaction.enabled on the active master");
+        "caps, cuts and erasure need compaction, but the active master has"
+            + " replog.compaction.enabled=false");
   }
 
   /** Rejects a read of an entry before {@code firstSequence}, the first entry of the log. */

@@ -44,10 +44,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Leads compaction on the active master. It first lets the nodes save format 2, which is the fence.
- * Then it takes one step at a time: {@link StepSearch} builds a catalog, an offer names it, and
- * once the {@link Holders} and the archive have its files, a keep puts it in force. On the node's
- * thread only.
+ * Leads compaction on the active master. It first lets the nodes pass the {@link Fence}. Then it
+ * takes one step at a time: {@link StepSearch} builds a catalog, an offer names it, and once the
+ * {@link Holders} and the archive have its files, a keep puts it in force. On the node's thread
+ * only.
  */
 public final class Compactor {
   private static final Logger LOG = LoggerFactory.getLogger(Compactor.class);
@@ -71,6 +71,7 @@ public final class Compactor {
   private final KeptReplica own;
   private final ArchiveLifecycle archive;
   private final Holders holders;
+  private final Fence fence;
   private final Retention retention;
   private final StepSearch search;
   private final Erasures erasures;
@@ -79,7 +80,6 @@ public final class Compactor {
   private final long pauseEndNanos;
   private @Nullable CatalogEntry lastKept;
   private boolean hasStarted;
-  private boolean isFenceWanted;
   private boolean isAppending;
   private boolean hasEnded;
   private boolean hasFilledArchive;
@@ -104,6 +104,7 @@ public final class Compactor {
     this.own = context.kept();
     this.archive = context.history().archiveLifecycle();
     this.holders = new Holders(context, replicators, absences);
+    this.fence = new Fence(context, log, holders);
     this.retention = retention;
     this.rebuild = new BackgroundJob(context.loop());
     this.refusals = new Refusals(context);
@@ -131,8 +132,14 @@ public final class Compactor {
 
   /** Called at every heartbeat, and whenever a node has made progress. */
   public void advance() {
-    boolean isEnabled = context.config().compacts();
-    if (hasEnded || (!isEnabled && !context.state().usesKeptFiles())) {
+    if (hasEnded) {
+      return;
+    }
+    if (erasures.isRequested()) {
+      fence.onRequest();
+    }
+    if (!fence.isWanted()) {
+      own.reports().show(null);
       return;
     }
     heldBy = proceed();
@@ -151,7 +158,7 @@ public final class Compactor {
     own.reports()
         .show(
             new CompactionApi.Progress(
-                isEnabled ? running : CompactionApi.State.PAUSED,
+                context.config().mayCompact() ? running : CompactionApi.State.PAUSED,
                 search.liveBytes(),
                 search.deadBytes(),
                 steps,
@@ -161,14 +168,14 @@ public final class Compactor {
   }
 
   /**
-   * Returns why the master takes no cap, cut or erasure now, or null. An import asks with streams
-   * disabled, and so starts the fence.
+   * Returns why the master takes no cap, cut or erasure now, or null. The question starts the
+   * fence, also that of an import, which asks with streams disabled.
    */
   public @Nullable Refusal admitForgetting() {
-    if (!context.config().compacts()) {
+    if (!context.config().mayCompact()) {
       return new Refusal.CompactionOff();
     }
-    isFenceWanted = true;
+    fence.onRequest();
     return hasStarted || holders.isQuorumFenced()
         ? null
         : new Refusal.NotActive(
@@ -177,7 +184,7 @@ public final class Compactor {
 
   /** See {@link CompactionApi#erase}. */
   public void erase(boolean givesUpHistory, Consumer<EraseResult> onResult) {
-    if (!context.config().compacts()) {
+    if (!context.config().mayCompact()) {
       onResult.accept(new EraseResult.CompactionOff());
     } else if (archive.isReadOnly()) {
       onResult.accept(new EraseResult.ReadOnlyArchive());
@@ -315,10 +322,11 @@ public final class Compactor {
   /** Does what is due, and returns what holds the rest. */
   private @Nullable Obstacle proceed() {
     hasStarted |= saved() != null || (erasures.isRequested() && holders.isQuorumFenced());
-    Obstacle why = hasStarted ? null : fence();
+    Obstacle why = hasStarted ? null : fence.pass();
     if (why != null) {
       return why;
     }
+    hasStarted = true;
     if (isAppending) {
       return Obstacle.Plain.STEP_UNCOMMITTED;
     }
@@ -384,25 +392,6 @@ public final class Compactor {
     } else if (search.isTight()) {
       own.transfer().backfill().hurry("a nearly full disk");
     }
-  }
-
-  private @Nullable Obstacle fence() {
-    if (!context.state().usesKeptFiles()) {
-      if (!context.config().streams().enabled() && !isFenceWanted) {
-        return Obstacle.Plain.STREAMS_DISABLED; // without steps, the fence would end all trimming
-      }
-      boolean isFounding =
-          context.state().incumbentEpoch() == 0 || log.refusalOfAll() instanceof Refusal.NotActive;
-      Obstacle why = isFounding ? Obstacle.Plain.FOUNDING : holders.tooFull();
-      why = why == null ? holders.unreported() : why;
-      if (why != null) {
-        return why;
-      }
-      own.fence();
-    }
-    Obstacle why = holders.unfenced();
-    hasStarted = why == null;
-    return why;
   }
 
   private @Nullable Obstacle beginStep(@Nullable CatalogEntry keep) {

@@ -80,7 +80,7 @@ final class Erasures {
 
   /** Returns the seal that steps have to work on, or 0. */
   long sealToReach() {
-    return context.config().compacts() && current().needsSteps() ? current().compacting() : 0;
+    return context.config().mayCompact() && current().needsSteps() ? current().compacting() : 0;
   }
 
   void request(Consumer<EraseResult> onResult) {
@@ -140,7 +140,7 @@ final class Erasures {
                                       : new EraseResult.TryAgain(
                                           "no majority has confirmed the seal"))));
     }
-    if (!context.config().compacts() || hasOffer) {
+    if (!context.config().mayCompact() || hasOffer) {
       return null;
     }
     undeleted = now.compacted() == 0 ? null : delete(now);
@@ -208,8 +208,8 @@ final class Erasures {
   private String waitsFor(Erasure now, @Nullable String heldBy) {
     Archive archive = context.history().archive();
     String archiveError = archive == null ? null : archive.status().lastError();
-    if (!context.config().compacts()) {
-      return "replog.compaction.enabled is false; set it to true";
+    if (!context.config().mayCompact()) {
+      return "replog.compaction.enabled is false; remove this setting";
     }
     if (archiveError != null) {
       return "the archive fails: " + archiveError;

@@ -6,12 +6,14 @@ import io.replog.storage.kept.Catalog;
 import io.replog.storage.log.SealedSegment;
 import io.replog.storage.log.SegmentedLog;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The result of one survey, and of the step that followed from it.
  *
  * @param next the new catalog, which is durable with its files; null without a step
+ * @param newestDeadBytes those of the spared segments, if a third of them is dead; otherwise 0
  * @param isFinal whether another round in the same situation would find nothing either
  */
 record Round(
@@ -19,6 +21,7 @@ record Round(
     @Nullable Hash next,
     long liveBytes,
     long deadBytes,
+    long newestDeadBytes,
     boolean isFinal,
     boolean lacksRoom) {
 
@@ -40,9 +43,18 @@ record Round(
             - survey.stretches().stream().mapToLong(Survey.Stretch::bytes).sum();
     long dead =
         passed
+            + survey.tail().deadBytes()
             + survey.stretches().stream().mapToLong(Survey.Stretch::deadBytes).sum()
             + files.stream().mapToLong(survey::deadBytes).sum();
     long live = now.logBytes() + files.stream().mapToLong(Catalog.File::bytes).sum() - dead;
+    List<Survey.Stretch> spared =
+        Stream.concat(
+                survey.stretches().stream().filter(one -> one.end() > now.spareFrom()),
+                Stream.of(survey.tail()))
+            .toList();
+    long sparedDead = spared.stream().mapToLong(Survey.Stretch::deadBytes).sum();
+    long newest =
+        3 * sparedDead >= spared.stream().mapToLong(Survey.Stretch::bytes).sum() ? sparedDead : 0;
     Step step = plan.step();
     try {
       Hash next =
@@ -50,9 +62,9 @@ record Round(
               ? null
               : kept.directory()
                   .save(new StepBuilder(log, kept, now, liveness).build(step, refusals));
-      return new Round(plan, next, live, dead, step == null && survey.isComplete(), false);
+      return new Round(plan, next, live, dead, newest, step == null && survey.isComplete(), false);
     } catch (StepBuilder.NoRoomException e) {
-      return new Round(plan, null, live, dead, false, true);
+      return new Round(plan, null, live, dead, newest, false, true);
     }
   }
 }

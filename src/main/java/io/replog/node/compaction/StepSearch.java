@@ -113,10 +113,7 @@ final class StepSearch {
         : heldBy;
   }
 
-  /**
-   * Returns whether the deduplication window holds an erasure, or a step that would free a nearly
-   * full disk.
-   */
+  /** Returns whether the deduplication window holds a step that would free a nearly full disk. */
   boolean isWindowInTheWay() {
     return isWindowInTheWay && !job.isRunning();
   }
@@ -233,8 +230,7 @@ final class StepSearch {
   private Situation situation(
       Catalog catalog, List<Hash> lost, Inputs inputs, Holders.Fullest disk) {
     long boundary = catalog.boundary().sequence();
-    long spared =
-        4 * localLog.streams().memoryBytes() + (inputs.isTight() ? 0 : 2L * log.segmentBytes());
+
     return new Situation(
         catalog,
         lost,
@@ -245,7 +241,7 @@ final class StepSearch {
             .filter(segment -> segment.last() >= boundary)
             .toList(),
         localLog.space().segmentBytesAfter(boundary - 1),
-        log.startKeeping(spared),
+        log.startKeeping(sparedBytes(inputs)),
         context.desired().isDiskEphemeral()
             ? StepPlanner.LONG_LOG_SEGMENTS_OF_PODS
             : StepPlanner.LONG_LOG_SEGMENTS,
@@ -253,12 +249,16 @@ final class StepSearch {
         inputs.firstAnchor(),
         inputs.firstHeld(),
         inputs.goals().keepingLocal(retention.oldestKey()),
-        context.config().compacts()
+        context.config().mayCompact()
             ? OptionalDouble.of(inputs.isTight() ? 1.0 / 20 : 1.0 / 3)
             : OptionalDouble.empty(),
         disk.freeBytes() - StepPlanner.fileBytes(log.segmentBytes()) / 8,
         inputs.seal(),
         localLog.epochClocks());
+  }
+
+  private long sparedBytes(Inputs inputs) {
+    return 4 * localLog.streams().memoryBytes() + (inputs.isTight() ? 0 : 2L * log.segmentBytes());
   }
 
   private void onRound(Round round, Situation now, Inputs inputs, Holders.Fullest disk) {
@@ -269,8 +269,9 @@ final class StepSearch {
     boolean isHeld = round.next() == null && wantedBoundary > now.boundary();
     boolean holdsFiles = retention.oldestKey() < Math.min(now.boundary(), now.goals().boundary());
     isWindowInTheWay =
-        (isHeld && retention.isHeldByKey(inputs.isTight() ? wantedBoundary : now.seal()))
-            || (inputs.isTight() && holdsFiles && round.next() == null);
+        inputs.isTight()
+            && ((isHeld && retention.isHeldByKey(wantedBoundary))
+                || (holdsFiles && round.next() == null));
     if (round.lacksRoom()) {
       heldBy = holders.needsRoom(disk);
     } else if (round.next() == null && !round.plan().awaited().isEmpty()) {
@@ -278,6 +279,21 @@ final class StepSearch {
     } else {
       heldBy = isHeld ? whyHeld(now) : null;
     }
+    // the window moves on by itself, and nobody waits for it unless a disk or a request does
+    boolean isInWindow =
+        heldBy == Obstacle.Plain.DEDUPLICATION
+            && !inputs.isTight()
+            && now.seal() == 0
+            && now.goals().boundary() <= now.boundary()
+            && !retention.steps().hasTrims();
+    heldBy = isInWindow ? null : heldBy;
+    retention.onCompactionIdle(
+        isInWindow
+            ? new Obstacle.Window(
+                round.deadBytes(), retention.oldestKey(), context.config().appends())
+            : round.newestDeadBytes() > 0
+                ? new Obstacle.Newest(round.newestDeadBytes(), sparedBytes(inputs))
+                : Obstacle.Plain.LIVE_DATA);
     // a master that still serves an earlier catalog has that catalog's messages on its disk
     ServedCatalog served = context.history().kept().published();
     if (!round.plan().isRetaining()

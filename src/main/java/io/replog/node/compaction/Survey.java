@@ -38,8 +38,7 @@ final class Survey {
   /**
    * @param stream null unless the sample has hit an append or its part
    */
-  private record Hit(
-      long sequence, boolean isMessage, @Nullable String stream, long n, long bytes) {}
+  record Hit(long sequence, boolean isMessage, @Nullable String stream, long n, long bytes) {}
 
   private record Judged(long applied, double deadShare) {}
 
@@ -48,6 +47,8 @@ final class Survey {
   private final Map<SealedSegment, List<Hit>> hits = new HashMap<>();
   private final Map<Catalog.File, Judged> judged = new HashMap<>();
   private final List<Stretch> stretches = new ArrayList<>();
+  private TailSamples tailSamples = new TailSamples(0);
+  private Stretch tail = new Stretch(0, 0, 0);
   private long messagesFrom;
   private boolean isComplete;
   private boolean hasLackedFiles;
@@ -72,6 +73,20 @@ final class Survey {
     stretches.clear();
     now.segments().forEach(segment -> stretches.add(judge(segment, now.boundary(), liveness)));
 
+    long tailFrom = now.segments().isEmpty() ? now.boundary() : now.segments().getLast().last() + 1;
+    if (tailSamples.first() != tailFrom) {
+      tailSamples = new TailSamples(tailFrom);
+    }
+    if (unsampled.isEmpty()) { // while whole segments arrive, their successor is not worth a read
+      tailSamples.readUpTo(log, now.applied());
+    }
+    long deadHits = tailSamples.hits().stream().filter(hit -> isDead(hit, liveness)).count();
+    tail =
+        new Stretch(
+            now.applied() + 1,
+            tailSamples.bytes(),
+            tailSamples.bytes() * deadHits / Math.max(1, tailSamples.hits().size()));
+
     if (hasLackedFiles && now.missing().isEmpty()) {
       judged.clear(); // a fork's appends have counted as live if its links led to a missing file
     }
@@ -89,7 +104,7 @@ final class Survey {
     outdated.stream()
         .limit(FILES_PER_ROUND)
         .forEach(file -> judged.put(file, new Judged(now.applied(), deadShare(file, liveness))));
-    isComplete = unsampled.size() <= NEW_SEGMENTS_PER_ROUND && outdated.size() <= FILES_PER_ROUND;
+    isComplete = unsampled.isEmpty() && outdated.size() <= FILES_PER_ROUND;
   }
 
   /** Returns whether another update on the same log would change nothing. */
@@ -99,6 +114,11 @@ final class Survey {
 
   List<Stretch> stretches() {
     return stretches;
+  }
+
+  /** Returns the entries after the last sealed segment. Only operators need this estimate. */
+  Stretch tail() {
+    return tail;
   }
 
   long deadBytes(Catalog.File file) {
@@ -131,12 +151,9 @@ final class Survey {
     long passed = 0;
     long dead = 0;
     for (Hit hit : hits.getOrDefault(segment, List.of())) {
-      String stream = hit.stream();
       if (hit.sequence() < boundary) {
         passed++;
-      } else if (stream == null
-          ? !hit.isMessage()
-          : !liveness.isLive(stream, hit.n(), hit.bytes(), hit.sequence(), messagesFrom)) {
+      } else if (isDead(hit, liveness)) {
         dead++;
       }
     }
@@ -144,6 +161,13 @@ final class Survey {
         segment.last() + 1,
         segment.end() - segment.end() * passed / SAMPLES_PER_SEGMENT,
         segment.end() * dead / SAMPLES_PER_SEGMENT);
+  }
+
+  private boolean isDead(Hit hit, Liveness liveness) {
+    String stream = hit.stream();
+    return stream == null
+        ? !hit.isMessage()
+        : !liveness.isLive(stream, hit.n(), hit.bytes(), hit.sequence(), messagesFrom);
   }
 
   /** Takes a random byte of each equal share: a fixed stride could always meet the same stream. */
@@ -167,7 +191,7 @@ final class Survey {
     return found;
   }
 
-  private static Hit hit(FrameWalk frame, long offset) {
+  static Hit hit(FrameWalk frame, long offset) {
     List<Entry> entries = frame.streamEntries();
     long left = offset;
     for (Entry entry : entries) {

@@ -1,6 +1,7 @@
 package io.replog.node.local;
 
 import io.replog.config.AppendLogMode;
+import io.replog.config.CompactionMode;
 import io.replog.config.DeduplicationMode;
 import io.replog.config.Home;
 import io.replog.config.NodeSettings;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * @param replication each wait before a retry is random, from 0 to the current maximum
  * @param appends {@code maxWaiting} also limits the linearizable reads that wait for their
  *     confirmation
- * @param compacts whether this node compacts the log while it is the active master
+ * @param compaction when this node compacts the log while it is the active master
  * @param home where this node's cluster runs in Kubernetes; null elsewhere
  */
 public record NodeConfig(
@@ -38,8 +39,13 @@ public record NodeConfig(
     AppendLogMode appendLog,
     NodeSettings.Retention retention,
     NodeSettings.Streams streams,
-    boolean compacts,
+    CompactionMode compaction,
     @Nullable Home home) {
+
+  /** Returns whether the operator allows compaction. It may not have begun. */
+  public boolean mayCompact() {
+    return compaction != CompactionMode.OFF;
+  }
 
   /** Returns whether retried appends are recognized by the message's SHA-256 instead of a key. */
   public boolean deduplicateByContent() {

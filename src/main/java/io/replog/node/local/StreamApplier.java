@@ -76,6 +76,7 @@ public final class StreamApplier {
   private WeakReference<StreamTable.@Nullable Snapshot> snapshot = new WeakReference<>(null);
 
   private boolean hasClockRow;
+  private boolean hasAppliedStream;
 
   private long seenBytes;
   private @Nullable LogCursor cursor;
@@ -105,6 +106,11 @@ public final class StreamApplier {
 
   public @Nullable StreamRow row(String name) {
     return table.get(name);
+  }
+
+  /** Returns whether the table has a stream, or has had one since this node's start. */
+  public boolean hasHadStream() {
+    return hasAppliedStream || size > 0;
   }
 
   public boolean isEmpty() {
@@ -252,6 +258,7 @@ public final class StreamApplier {
     cursor = null;
     hasClockRow = table.get(StreamRow.CLOCK) != null;
     size = table.size() - (hasClockRow ? 1 : 0);
+    hasAppliedStream |= size > 0;
     memoryBytes = table.memoryBytes();
     producerBytes = table.producerBytes();
   }

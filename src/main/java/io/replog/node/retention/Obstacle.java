@@ -1,6 +1,7 @@
 package io.replog.node.retention;
 
 import io.replog.archive.Archive;
+import io.replog.config.NodeSettings;
 import io.replog.core.stream.StreamName;
 import io.replog.node.api.StorageApi.Reason;
 import io.replog.node.local.StreamHold.Need;
@@ -36,6 +37,17 @@ public sealed interface Obstacle {
   record Absent(String node) implements Obstacle {}
 
   record NotFollowing(String node) implements Obstacle {}
+
+  record OldVersion(String node) implements Obstacle {}
+
+  /** Only the archive's packs have the oldest appends of a stream. */
+  record LiveInArchive(Need need) implements Obstacle {}
+
+  /** Compaction leaves the newest segments alone, because their data often dies soon. */
+  record Newest(long deadBytes, long sparedBytes) implements Obstacle {}
+
+  /** The deduplication window keeps dead data on a disk that has room for it. */
+  record Window(long deadBytes, long oldestKey, NodeSettings.Appends window) implements Obstacle {}
 
   record Unfenced(String node, @Nullable String problem) implements Obstacle {}
 
@@ -122,7 +134,7 @@ public sealed interface Obstacle {
       case LiveStream(Need(long from, String stream)) ->
           stream == null
               ? unknown
-              : "the stream %s needs the entries from %d on; delete it to free them, or set replog.compaction.enabled"
+              : "the stream %s needs the entries from %d on; delete it to free them, or let compaction begin"
                   .formatted(StreamName.toPath(stream), from);
       case OldAnchor(Need(long at, String stream)) ->
           stream == null
@@ -143,6 +155,29 @@ public sealed interface Obstacle {
               + " pod";
       case NotFollowing(String node) -> node + " does not follow the master's log yet";
 
+      case OldVersion(String node) ->
+          node + " runs version 0.11.0; finish the upgrade of all nodes";
+      case LiveInArchive(Need(long from, String stream)) ->
+          stream == null
+              ? unknown
+              : "only the archive has the entries of the stream %s from %d on; delete or cut the stream to free them"
+                  .formatted(StreamName.toPath(stream), from);
+      case Newest(long dead, long spared) ->
+          ("compaction leaves the newest segments alone, which have %s of dead data. It frees that"
+               + " data once %s of newer entries follow its segment, or a disk runs low, so nothing"
+               + " needs doing; to remove it now, run 'replog erase'")
+              .formatted(mebibytes(dead), mebibytes(spared));
+      case Window(long dead, long key, NodeSettings.Appends window) ->
+          ("the deduplication window keeps message %d, and %s of dead data behind it. Compaction"
+               + " frees that data once %s or %d entries follow the message, or an entry that is %d"
+               + " s newer, so nothing needs doing; to free it sooner, lower"
+               + " replog.deduplication-window.bytes")
+              .formatted(
+                  key,
+                  mebibytes(dead),
+                  mebibytes(window.deduplicationBytes()),
+                  window.deduplicationEntries(),
+                  window.deduplicationAge().toSeconds());
       case Unfenced(String node, String problem) ->
           explain(node + " has not saved the new format yet", problem);
       case LacksFiles(String node, String problem) ->
@@ -174,7 +209,9 @@ public sealed interface Obstacle {
     return switch (this) {
       case Plain plain -> plain.kind;
       case Behind _ -> Reason.SECONDARY;
-      case LiveStream _, OldAnchor _ -> Reason.STREAM;
+      case LiveStream _, LiveInArchive _, OldAnchor _ -> Reason.STREAM;
+      case Newest _ -> Reason.LIVE_DATA;
+      case Window _ -> Reason.DEDUPLICATION;
       default -> Reason.COMPACTION;
     };
   }
@@ -192,15 +229,11 @@ public sealed interface Obstacle {
     }
     String setRetention = "set replog.retention.bytes or replog.retention.age";
     return switch (reason()) {
-      case NO_RETENTION ->
-          "to free deleted streams, set replog.compaction.enabled; to drop old entries, "
-              + setRetention;
-      case RETENTION ->
-          "to free deleted streams, set replog.compaction.enabled; to keep less, lower"
-              + " replog.retention.bytes or replog.retention.age";
+      case NO_RETENTION -> "to drop old messages, " + setRetention;
+      case RETENTION -> "to keep less, lower replog.retention.bytes or replog.retention.age";
       case LIVE_DATA -> "delete or cut streams; to drop old messages, " + setRetention;
       case TRIMMING -> "if this lasts, look for 'not trimmed' in the master's log output";
-      case STREAM -> "delete the stream, or set replog.compaction.enabled";
+      case STREAM -> "delete the stream, or let compaction begin";
       case SECONDARY ->
           "start that secondary and let it catch up, set a short replog.retention.absent-after, or"
               + " run replog remove-secondary";
@@ -210,6 +243,10 @@ public sealed interface Obstacle {
       case COMPACTION ->
           "if this lasts, see what compaction waits for in docs/operate/disk-space.md";
     };
+  }
+
+  private static String mebibytes(long bytes) {
+    return Math.ceilDiv(bytes, 1 << 20) + " MiB";
   }
 
   private static String explain(String what, @Nullable String problem) {

@@ -29,6 +29,7 @@ final class OldestEntry {
   private final LocalLog localLog;
   private @Nullable Round previous;
   private @Nullable Round last;
+  private Obstacle ofCompaction = Obstacle.Plain.LIVE_DATA;
 
   OldestEntry(MasterContext context) {
     this.context = context;
@@ -51,6 +52,11 @@ final class OldestEntry {
             isHeld && stream != null ? new StreamApi.Hold(stream, oldest.keepFrom()) : null);
   }
 
+  /** Notes why compaction takes no step, although nothing holds it. */
+  void onCompactionIdle(Obstacle why) {
+    ofCompaction = why;
+  }
+
   /** Returns null until the first round of a configured retention. */
   @Nullable Oldest explain() {
     List<SealedSegment> sealed = localLog.log().view().sealed();
@@ -64,8 +70,8 @@ final class OldestEntry {
     if (objection != null) {
       return oldest(new Obstacle.Reported(objection), true);
     }
-    if (context.config().compacts()) {
-      return oldest(Obstacle.Plain.LIVE_DATA, false);
+    if (progress != null && context.config().mayCompact()) {
+      return oldest(ofCompaction, false);
     }
     NodeSettings.Retention retention = context.config().retention();
     if (retention.bytes() == null && retention.age() == null) {
@@ -93,8 +99,13 @@ final class OldestEntry {
   }
 
   private Oldest oldest(Obstacle obstacle, boolean isStuck) {
-    return new Oldest(
-        firstOnDisk(), obstacle.reason(), obstacle.cause(), obstacle.remedy(), isStuck);
+    boolean isTurnedOff = !context.config().mayCompact() && localLog.streams().hasHadStream();
+    String remedy =
+        obstacle.remedy()
+            + (isTurnedOff
+                ? ". For compaction to free deleted streams, remove replog.compaction.enabled=false"
+                : "");
+    return new Oldest(firstOnDisk(), obstacle.reason(), obstacle.cause(), remedy, isStuck);
   }
 
   private long firstOnDisk() {

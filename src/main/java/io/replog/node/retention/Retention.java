@@ -127,6 +127,11 @@ public final class Retention {
     return steps;
   }
 
+  /** See {@link OldestEntry#onCompactionIdle}. */
+  public void onCompactionIdle(Obstacle why) {
+    oldest.onCompactionIdle(why);
+  }
+
   /** Returns how far steps may move the boundary towards a sequence. */
   public Plan planSteps(long wanted) {
     return planner.plan(wanted, Purpose.COMPACT);

@@ -150,11 +150,11 @@ public final class StepTrimmer {
     long before = trim.plan().wanted();
     long reached = Math.min(before, first);
     // the packs have the only copy of the appends before the catalog
-    long firstLive = localLog.streams().hold().beginnings().keepFrom();
+    var beginnings = localLog.streams().hold().beginnings();
+    long firstLive = beginnings.keepFrom();
     long floor =
         catalog != null && firstLive >= catalog.start() ? reached : Math.min(firstLive, reached);
-    Obstacle ofPacks =
-        floor < reached ? planner.plan(before, Purpose.DELETE).limit().heldBy() : heldBy;
+    Obstacle ofPacks = floor < reached ? new Obstacle.LiveInArchive(beginnings) : heldBy;
     archive.giveUpBefore(
         floor,
         archived -> response.done(Math.min(first, archived), ofPacks, archived),

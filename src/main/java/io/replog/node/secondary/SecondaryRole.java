@@ -33,6 +33,7 @@ import io.replog.replication.PeerMessage.HashRequest;
 import io.replog.replication.PeerMessage.HealthReport;
 import io.replog.replication.PeerMessage.Heartbeat;
 import io.replog.replication.PeerMessage.KeptMessage;
+import io.replog.replication.PeerMessage.KeptStatus;
 import io.replog.replication.PeerMessage.LeaveRequest;
 import io.replog.replication.PeerMessage.LeaveResponse;
 import io.replog.replication.PeerMessage.Mastership;
@@ -145,7 +146,7 @@ public final class SecondaryRole {
             NodeRole.SECONDARY,
             () -> localLog.state().membership(),
             Long.MAX_VALUE,
-            status -> peers.all().forEach(peer -> send(peer, status)));
+            this::reportKeptFiles);
     localLog.onDurable(this::onDurableAdvanced);
     var _ = localLog.subscribe(() -> feeds.values().forEach(LogFeed::onLogChanged));
     this.acknowledgedNanos = loop.nanoTime();
@@ -662,6 +663,15 @@ public final class SecondaryRole {
   }
 
   // ---- answers
+
+  /** The active master has no link to a standby, so it learns of an old one from here. */
+  private void reportKeptFiles(KeptStatus status) {
+    String old = status.isFenced() ? null : peers.oldNode();
+    for (IncomingLink peer : peers.all()) {
+      // a master of 0.11.0 would take the name for a node without compaction
+      send(peer, peer.link().peerVersion() == null ? status : status.withOldMaster(old));
+    }
+  }
 
   /** Called at every heartbeat. Standbys get the report too, so a new master has it at once. */
   public void reportFreeSpace() {

@@ -204,9 +204,10 @@ public final class StreamHeadroom {
                     ? "enlarge it, or remove any other files from it. Only if neither helps, delete"
                         + " the oldest streams and trim the log"
                     : Backfill.REMEDY_WITHOUT_ROOM,
-                context.config().compacts()
+                context.config().mayCompact()
                     ? "; replog status shows what holds compaction"
-                    : "; replog.compaction.enabled frees the space of all deleted streams"));
+                    : "; without replog.compaction.enabled=false, compaction frees the space of all"
+                        + " deleted streams"));
   }
 
   private Limit limit() {

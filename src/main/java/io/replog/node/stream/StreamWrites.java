@@ -40,6 +40,9 @@ import org.jspecify.annotations.Nullable;
 public final class StreamWrites {
   private static final WriteConcern MAJORITY = new WriteConcern.Majority();
 
+  private static final Duration FENCE_PATIENCE = Duration.ofSeconds(10);
+  private static final Duration FENCE_POLL = Duration.ofMillis(50);
+
   private final MasterContext context;
   private final MasterLog log;
   private final StreamHeadroom headroom;
@@ -234,10 +237,10 @@ public final class StreamWrites {
           new Refusal.NotActive("this master still reads its log to find the streams in it"),
           onResult);
     }
-    Refusal unfenced = needsFence(request) ? fence.get() : null;
-    return unfenced == null
-        ? decide(request, null, onResult, readers)
-        : refuseNow(unfenced, onResult);
+    if (needsFence(request) && !context.config().mayCompact()) {
+      return refuseNow(new Refusal.CompactionOff(), onResult);
+    }
+    return decide(request, null, onResult, readers);
   }
 
   /** A client may repeat the creation of a stream with caps while compaction is paused. */
@@ -261,6 +264,12 @@ public final class StreamWrites {
       decision = upkeep.rules().decide(request, check);
     }
     return switch (decision) {
+      case StreamRules.Write _ when needsFence(request) && fence.get() != null -> {
+        // only a request that would write may begin the fence
+        Wait wait = new Wait(null, onResult);
+        awaitFence(request, wait, readers);
+        yield wait.handle();
+      }
       case StreamRules.Write write -> append(request, write, onResult);
       case StreamRules.Answer(StreamOutcome outcome) -> confirm(request, outcome, onResult);
       case StreamRules.ReadSource(StreamRow source) -> {
@@ -276,6 +285,27 @@ public final class StreamWrites {
         yield wait.handle();
       }
     };
+  }
+
+  /**
+   * Decides the request again once the fence is passed, or refuses it with what holds the fence.
+   */
+  private void awaitFence(StreamRequest request, Wait wait, ReadExecutor readers) {
+    if (!waits.contains(wait)) {
+      return;
+    }
+    Refusal unfenced = fence.get();
+    Duration timeout = request.timeout();
+    Duration waited = Duration.ofNanos(context.loop().nanoTime() - wait.sinceNanos);
+    if (unfenced == null) {
+      wait.end();
+      wait.handle.attach(admit(request, wait.onResult, readers));
+    } else if (waited.compareTo(FENCE_PATIENCE) >= 0
+        || (timeout != null && waited.compareTo(timeout) >= 0)) {
+      wait.refuse(unfenced);
+    } else {
+      context.loop().schedule(FENCE_POLL, () -> awaitFence(request, wait, readers));
+    }
   }
 
   /** Returns the last entry that has changed the request's stream or its source, or 0. */

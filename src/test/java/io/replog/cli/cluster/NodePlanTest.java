@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.replog.config.ClusterSettings;
+import io.replog.config.CompactionMode;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,7 +21,16 @@ class NodePlanTest {
 
   private static List<String> commands(int masters, String host, Duration... delays) {
     ClusterSettings settings =
-        new ClusterSettings(masters, List.of(delays), "http", host, 8080, DATA, true, false, false);
+        new ClusterSettings(
+            masters,
+            List.of(delays),
+            "http",
+            host,
+            8080,
+            DATA,
+            true,
+            CompactionMode.WITH_STREAMS,
+            false);
     return NodePlan.of(settings, DATA).stream()
         .map(plan -> plan.url() + " " + LaunchCommand.shellQuote(plan.arguments()))
         .toList();
@@ -43,7 +53,16 @@ class NodePlanTest {
   @Test
   void rejectsSymbolicLinkAsLogFile(@TempDir Path data) throws IOException {
     ClusterSettings settings =
-        new ClusterSettings(1, List.of(), "http", "127.0.0.1", 8080, data, true, false, false);
+        new ClusterSettings(
+            1,
+            List.of(),
+            "http",
+            "127.0.0.1",
+            8080,
+            data,
+            true,
+            CompactionMode.WITH_STREAMS,
+            false);
     Path target = data.resolve("of-another-user");
     Files.createSymbolicLink(data.resolve("master-0.log"), target);
     assertThatThrownBy(

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.replog.config.ClusterSettings;
+import io.replog.config.CompactionMode;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
@@ -32,7 +33,16 @@ class NodeProcessTest {
   @Test
   void theLogIsRotatedWhileTheNodeRuns(@TempDir Path data) throws Exception {
     var settings =
-        new ClusterSettings(1, List.of(), "http", "127.0.0.1", 8080, data, true, false, false);
+        new ClusterSettings(
+            1,
+            List.of(),
+            "http",
+            "127.0.0.1",
+            8080,
+            data,
+            true,
+            CompactionMode.WITH_STREAMS,
+            false);
     NodePlan plan = NodePlan.of(settings, data).getFirst();
     var program = new LaunchCommand(List.of("sh", "-c", NODE, "" + plan.log()), "sh");
     NodeProcess node =

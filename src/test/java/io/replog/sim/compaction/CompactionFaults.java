@@ -1,5 +1,6 @@
 package io.replog.sim.compaction;
 
+import io.replog.config.CompactionMode;
 import io.replog.sim.harness.RecurringFault;
 import io.replog.sim.harness.SimClock;
 import io.replog.sim.harness.SimCluster;
@@ -23,7 +24,12 @@ public final class CompactionFaults extends RecurringFault {
   @Override
   public void act() {
     SimNode node = cluster().nodes().get(random().nextInt(cluster().nodes().size()));
-    node.setCompacts(random().nextInt(4) > 0);
+    node.setCompaction(
+        switch (random().nextInt(4)) {
+          case 0 -> CompactionMode.OFF;
+          case 1 -> CompactionMode.AT_ONCE;
+          default -> CompactionMode.WITH_STREAMS;
+        });
     if (random().nextBoolean()) {
       trace.note(node.id() + " gets no kept files for a while");
       cluster().withoutFiles().add(node.id());

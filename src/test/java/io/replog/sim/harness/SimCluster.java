@@ -2,6 +2,7 @@ package io.replog.sim.harness;
 
 import io.replog.Records;
 import io.replog.config.AppendLogMode;
+import io.replog.config.CompactionMode;
 import io.replog.config.NodeSettings;
 import io.replog.config.Settings;
 import io.replog.node.api.Faults;
@@ -269,7 +270,7 @@ public final class SimCluster {
         AppendLogMode.TEXT,
         new NodeSettings.Retention(shape.retainedBytes(), shape.retainedFor(), shape.absentAfter()),
         Settings.defaults(NodeSettings.Streams.class),
-        false,
+        CompactionMode.OFF,
         null);
   }
 

@@ -1,6 +1,7 @@
 package io.replog.sim.harness;
 
 import io.replog.Records;
+import io.replog.config.CompactionMode;
 import io.replog.core.NodeState;
 import io.replog.node.MasterNode;
 import io.replog.node.NodeProbe;
@@ -80,7 +81,7 @@ public final class SimNode {
   private final EvidenceKeys keys;
   private final DiskWaits diskWaits;
   private @Nullable String version = "simulated";
-  private @Nullable Boolean compacts;
+  private @Nullable CompactionMode compaction;
   private boolean disablesStreams;
   private boolean holdsBackfill;
   private @Nullable SimDisk deniedFiles;
@@ -164,7 +165,12 @@ public final class SimNode {
 
   /** Sets the switch of compaction for the next start. */
   public void setCompacts(boolean isOn) {
-    compacts = isOn;
+    setCompaction(isOn ? CompactionMode.AT_ONCE : CompactionMode.OFF);
+  }
+
+  /** Like {@link #setCompacts}. A node for which a test sets neither has compaction off. */
+  public void setCompaction(CompactionMode mode) {
+    compaction = mode;
   }
 
   /** Sets whether this master fetches only the kept files that something waits for. */
@@ -380,8 +386,8 @@ public final class SimNode {
     if (disablesStreams) {
       running = Records.with(running, "streams", Records.with(running.streams(), "enabled", false));
     }
-    if (compacts != null) {
-      running = Records.with(running, "compacts", compacts);
+    if (compaction != null) {
+      running = Records.with(running, "compaction", compaction);
       mine.delayBackground();
     }
     node =

@@ -3,6 +3,7 @@ package io.replog.sim.retention;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
+import io.replog.config.CompactionMode;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.node.api.StorageApi.Oldest;
 import io.replog.node.api.StorageApi.Reason;
@@ -27,14 +28,15 @@ class OldestEntryTest {
   private SimNode master;
 
   @Test
-  void withoutRetentionADeletedStreamStaysUntilCompactionIsOn() {
+  void aDeletedStreamStaysWhileCompactionIsTurnedOff() {
     start(null, 1);
     write(new StreamWrite.Create("old", false, "kept", false, null, null, false));
     for (int i = 0; i < 30; i++) {
       write(new StreamWrite.Create("brief", false, "x".repeat(600), false, null, null, false));
       write(new StreamWrite.Delete("brief"));
     }
-    assertHeld(Reason.NO_RETENTION, false, "no retention", "replog.compaction.enabled");
+    assertHeld(
+        Reason.NO_RETENTION, false, "no retention", "remove replog.compaction.enabled=false");
     for (SimNode node : run.cluster().nodes()) {
       Usage usage = node.node().storage();
       assertThat(usage.logBytes()).isGreaterThan(30 * 600);
@@ -44,15 +46,41 @@ class OldestEntryTest {
     long before = master.node().storage().logBytes();
 
     master.kill();
-    master.setCompacts(true);
+    master.setCompaction(CompactionMode.WITH_STREAMS);
     run.converge();
-    assertHeld(Reason.LIVE_DATA, false, "too little dead data", "delete or cut streams");
+    assertHeld(Reason.LIVE_DATA, false, "the newest segments", "replog erase");
     assertThat(master.node().storage().logBytes()).isLessThan(before);
     assertThat(master.node().storage().keptBytes()).isPositive();
     assertThat(oldest().sequence()).as("the append to the old stream").isEqualTo(2);
 
     run.node("secondary-1").kill();
     assertHeld(Reason.COMPACTION, true, "secondary-1 is absent", "start it");
+  }
+
+  @Test
+  void theDeadBytesOfTheActiveSegmentCount() {
+    startWithDefaults(1);
+    write(new StreamWrite.Create("brief", false, "x".repeat(1200), false, null, null, false));
+    assertHeld(Reason.LIVE_DATA, false, "too little dead data", "delete or cut streams");
+    assertThat(master.node().log().view().sealed()).isEmpty();
+
+    write(new StreamWrite.Delete("brief"));
+    assertHeld(Reason.LIVE_DATA, false, "or a disk runs low, so nothing needs doing", "erase");
+    assertThat(master.node().compaction().progress().deadBytes()).isBetween(1200L, 2000L);
+  }
+
+  @Test
+  void theWindowKeepsDeadBytesWithoutAWarning() {
+    startWithDefaults(10_000);
+    run.appendLater(master, "first", "key");
+    for (int i = 0; i < 30; i++) {
+      write(new StreamWrite.Create("brief", false, "x".repeat(600), false, null, null, false));
+      write(new StreamWrite.Delete("brief"));
+    }
+
+    assertHeld(Reason.DEDUPLICATION, false, "window keeps message 1,", "lower");
+    assertThat(oldest().heldBy()).contains("10000 entries follow", "nothing needs doing");
+    assertThat(master.node().compaction().progress().heldBy()).isNull();
   }
 
   @Test
@@ -96,6 +124,13 @@ class OldestEntryTest {
     run = new Scenario(shape, 7, PlantedPortBug.NONE, Trace.off());
     master = run.node("master-0");
     run.start();
+  }
+
+  private void startWithDefaults(int windowEntries) {
+    start(null, windowEntries);
+    master.kill();
+    master.setCompaction(CompactionMode.WITH_STREAMS);
+    run.converge();
   }
 
   private void fill() {

@@ -1,5 +1,6 @@
 package io.replog.sim.seeds;
 
+import io.replog.config.CompactionMode;
 import io.replog.core.Membership;
 import io.replog.node.NodeProbe;
 import io.replog.node.membership.ClusterEnvironment;
@@ -157,7 +158,14 @@ public final class Simulation {
 
     if (profile.has(Hazard.COMPACTION)) {
       boolean isAlwaysOn = profile.isCalm() || profile.has(Hazard.ROLLOUTS);
-      cluster.nodes().forEach(node -> node.setCompacts(isAlwaysOn || shapes.nextInt(8) > 0));
+      cluster
+          .nodes()
+          .forEach(
+              node ->
+                  node.setCompaction(
+                      isAlwaysOn || shapes.nextInt(8) > 0
+                          ? CompactionMode.WITH_STREAMS
+                          : CompactionMode.OFF));
     }
     cluster.masters().forEach(node -> node.holdBackfill(profile.has(Hazard.ROLLOUTS)));
     if (Stream.of(Hazard.CLOCKS, Hazard.TRIMS, Hazard.COMMANDS).noneMatch(profile::has)) {

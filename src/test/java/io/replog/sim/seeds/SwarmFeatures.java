@@ -1,5 +1,6 @@
 package io.replog.sim.seeds;
 
+import io.replog.config.CompactionMode;
 import io.replog.core.Entry;
 import io.replog.core.Seat;
 import io.replog.node.api.CompactionApi;
@@ -84,7 +85,14 @@ final class SwarmFeatures {
     if (profile.has(Hazard.ARCHIVE)) {
       others.kept().usePacks(archive::hasPacked);
     }
-    cluster.nodes().forEach(node -> node.setCompacts(!profile.has(Hazard.LATE_COMPACTION)));
+    cluster
+        .nodes()
+        .forEach(
+            node ->
+                node.setCompaction(
+                    profile.has(Hazard.LATE_COMPACTION)
+                        ? CompactionMode.OFF
+                        : CompactionMode.WITH_STREAMS));
   }
 
   /** Returns the features that have had an effect, and the faults of this class. */

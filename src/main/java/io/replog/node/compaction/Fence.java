@@ -1,0 +1,106 @@
+package io.replog.node.compaction;
+
+import io.replog.config.CompactionMode;
+import io.replog.core.Refusal;
+import io.replog.node.membership.MasterContext;
+import io.replog.node.replicator.PeerSession;
+import io.replog.node.retention.Obstacle;
+import io.replog.node.stream.MasterLog;
+import io.replog.replication.PeerMessage.KeptStatus;
+import java.time.Duration;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides for the {@link Compactor} when the cluster passes from format 1 to format 2. Nothing
+ * undoes that, so a log of plain messages passes only if its operator asks for it. On the node's
+ * thread only.
+ */
+final class Fence {
+  /** A request that needs compaction keeps the fence wanted for so long. */
+  private static final Duration REQUEST_LIFE = Duration.ofSeconds(2);
+
+  private final MasterContext context;
+  private final MasterLog log;
+  private final Holders holders;
+  private final long ledSinceNanos;
+  private long requestEndNanos;
+
+  Fence(MasterContext context, MasterLog log, Holders holders) {
+    this.context = context;
+    this.log = log;
+    this.holders = holders;
+    this.ledSinceNanos = context.loop().nanoTime();
+    this.requestEndNanos = ledSinceNanos;
+  }
+
+  /** A cap, a cut or an erasure waits for the fence. */
+  void onRequest() {
+    requestEndNanos = context.loop().nanoTime() + REQUEST_LIFE.toNanos();
+  }
+
+  /** Returns whether the master has passed the fence, or should pass it. */
+  boolean isWanted() {
+    return context.state().usesKeptFiles()
+        || switch (context.config().compaction()) {
+          case OFF -> false;
+          case AT_ONCE -> true;
+          case WITH_STREAMS ->
+              isRequested()
+                  || (context.config().streams().enabled()
+                      && context.localLog().streams().hasHadStream());
+        };
+  }
+
+  /** Saves the format if the master may. Returns null once enough nodes have saved it too. */
+  @Nullable Obstacle pass() {
+    if (!context.state().usesKeptFiles()) {
+      Obstacle why = objection();
+      if (why != null) {
+        return why;
+      }
+      context.kept().fence();
+    }
+    return holders.unfenced();
+  }
+
+  private @Nullable Obstacle objection() {
+    if (!context.config().streams().enabled() && !isRequested()) {
+      return Obstacle.Plain.STREAMS_DISABLED; // without steps, the fence would end all trimming
+    }
+    if (context.state().incumbentEpoch() == 0 || log.refusalOfAll() instanceof Refusal.NotActive) {
+      return Obstacle.Plain.FOUNDING;
+    }
+    Obstacle why = holders.tooFull();
+    why = why == null ? holders.unreported() : why;
+    return why == null && context.config().compaction() == CompactionMode.WITH_STREAMS
+        ? oldNode()
+        : why;
+  }
+
+  /** A node of 0.11.0 answers a list of messages with 410 once the log has holes. */
+  private @Nullable Obstacle oldNode() {
+    boolean hasJustBegun =
+        context.loop().nanoTime() - ledSinceNanos
+            < context.config().detection().unhealthy().toNanos();
+    for (PeerSession session : context.secondaries().all()) {
+      var link = session.link();
+      if (link.isPresent() && link.get().version() == null) {
+        return new Obstacle.OldVersion(session.node());
+      }
+      if (link.isEmpty() && hasJustBegun) {
+        return new Obstacle.NotFollowing(session.node()); // it may run, and be about to connect
+      }
+    }
+    return holders.statuses().values().stream()
+        .map(KeptStatus::oldMaster)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .map(Obstacle.OldVersion::new)
+        .orElse(null);
+  }
+
+  private boolean isRequested() {
+    return context.loop().nanoTime() - requestEndNanos < 0;
+  }
+}

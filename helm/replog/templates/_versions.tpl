@@ -27,7 +27,7 @@ that has installed the release, through any number of upgrades.
 {{- $value := $.Values -}}
 {{- range splitList "." $path }}{{ $value = index ($value | default dict) . }}{{ end -}}
 {{- if kindIs "invalid" $value -}}
-{{- fail (printf "%s: this value is missing. If the upgrade has --reuse-values, the release still has the defaults of a chart older than 0.11.0. Upgrade once with --reset-then-reuse-values instead, which keeps your own values and takes this chart's defaults; CHANGELOG.md names the defaults that have changed" $path) -}}
+{{- fail (printf "%s: this value is missing. If the upgrade has --reuse-values, the release still has the defaults of a chart older than 0.11.0. Upgrade once with --reset-then-reuse-values instead, which keeps your own values and takes this chart's defaults; first read docs/operate/upgrades.md#older-clusters" $path) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -72,24 +72,34 @@ final class Fence {
       return Obstacle.Plain.FOUNDING;
     }
     Obstacle why = holders.tooFull();
+    why = why == null ? stillConnecting() : why;
     why = why == null ? holders.unreported() : why;
     return why == null && context.config().compaction() == CompactionMode.WITH_STREAMS
         ? oldNode()
         : why;
   }
 
+  /**
+   * A new master knows neither the room nor the version of a secondary that is about to connect.
+   */
+  private @Nullable Obstacle stillConnecting() {
+    Duration led = Duration.ofNanos(context.loop().nanoTime() - ledSinceNanos);
+    return led.compareTo(context.config().detection().unhealthy()) >= 0
+        ? null
+        : context.secondaries().all().stream()
+            .filter(session -> session.freeSpace() == null)
+            .findFirst()
+            .map(session -> new Obstacle.NotFollowing(session.node()))
+            .orElse(null);
+  }
+
   /** A node of 0.11.0 answers a list of messages with 410 once the log has holes. */
   private @Nullable Obstacle oldNode() {
-    boolean hasJustBegun =
-        context.loop().nanoTime() - ledSinceNanos
-            < context.config().detection().unhealthy().toNanos();
+
     for (PeerSession session : context.secondaries().all()) {
       var link = session.link();
       if (link.isPresent() && link.get().version() == null) {
         return new Obstacle.OldVersion(session.node());
-      }
-      if (link.isEmpty() && hasJustBegun) {
-        return new Obstacle.NotFollowing(session.node()); // it may run, and be about to connect
       }
     }
     return holders.statuses().values().stream()

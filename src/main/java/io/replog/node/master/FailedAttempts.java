@@ -25,7 +25,7 @@ final class FailedAttempts {
     this.loop = loop;
   }
 
-  /** A voter may have a slow disk that it has not measured yet, or cannot report. */
+  /** A voter may have a slow disk that it has not measured yet. */
   void onVotesLate() {
     doublings = Math.min(doublings + 1, MAX_DOUBLINGS);
   }

@@ -189,7 +189,7 @@ public final class Standby extends NonLeadingPhase {
       if (newest != null
           && newest.logEpoch() == newest.promisedEpoch()
           && newest.logEpoch() >= context().state().promisedEpoch()) {
-        phases().attempts().reset();
+        phases().attempts().reset(); // only a reconciled log shows that a takeover has succeeded
       }
     }
   }

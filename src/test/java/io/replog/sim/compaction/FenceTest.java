@@ -115,6 +115,25 @@ class FenceTest {
   }
 
   @Test
+  void aFullSecondaryThatConnectsLateHoldsTheFence() {
+    SimNode full = run.node("secondary-1");
+    run.start();
+    run.node("master-1").kill();
+    master.kill();
+    run.partition(full);
+    TightDiskRun.leaveFree(full, 100);
+    master.setCompacts(true);
+    master.start();
+    run.awaitMaster(master);
+    run.pass(Duration.ofSeconds(1));
+    run.heal();
+    run.pass(Duration.ofSeconds(10));
+
+    assertThat(master.state().usesKeptFiles()).isFalse();
+    assertThat(master.node().compaction().progress().heldBy()).contains("disk of secondary-1");
+  }
+
+  @Test
   void theSettingHoldsTheFence() {
     master.setCompacts(false);
     run.start();

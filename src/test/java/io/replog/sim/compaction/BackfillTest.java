@@ -394,6 +394,7 @@ class BackfillTest extends BackfillRun {
     var _ = run.<CompactionApi.EraseResult>answer(then -> first.node().erase(false, then));
     run.await("the erasure", () -> status(first).progress().erasure().erasedBefore() > 0);
     replace(second);
+    run.await("the fence", () -> second.state().usesKeptFiles()); // until then, it only forwards
     run.await("readiness", second.node()::isReady);
     List<Catalog.File> files = catalog(second).files();
     assertThat(second.node().kept().directory().has(files.getLast().name())).isTrue();

@@ -78,7 +78,7 @@ public final class ForkTable implements Links.Lookup<RuntimeException> {
   }
 
   public long last() {
-    return ends.position() - 1;
+    return ends.position() - 1L;
   }
 
   /** Returns null for any other kind of entry. */

@@ -42,7 +42,7 @@ class ExamplesIT {
       Pattern.compile("(?ms)^```console\n\\$ \\./replog (bench [^\n]*)\n(.*?)\n```$");
   private static final Pattern EVENTS = Pattern.compile("(?<=\"timeline\":\\[)[^\\]]*");
   private static final List<String> LEFT_OUT =
-      List.of("date", "content-length", "transfer-encoding");
+      List.of("date", "replog-cluster", "content-length", "transfer-encoding");
   private static final Duration SOON = Duration.ofSeconds(30);
   private static final int LATER_MS = 3000;
   private static final int TIMED_OUT = 28;

@@ -46,7 +46,7 @@ export class Backend {
     if (!user) throw new Refusal("Please sign in");
     if (path === "/token") return { name: user.name, inbox: user.inbox, masters: this.masters, token: await this.sign(user) };
     if (path === "/rooms") return this.openRoom(field("title", 40), [user.name, ...(form.get("guests")?.toLowerCase().match(/[^\s,]+/g) ?? [])]);
-    if (path === "/messages") return this.say(user, field("room", 100), field("text", 2000));
+    if (path === "/messages") return this.say(user, field("room", 100), field("text", 2000), field("id", 36));
     throw new Refusal("Unknown request");
   }
 
@@ -97,14 +97,16 @@ export class Backend {
   }
 
   /**
+   * The page draws a message's id, and repeats the message after a reload. With the id as its key, the room stores it once.
    * @param {User} user
    * @param {string} room
    * @param {string} text
+   * @param {string} id
    */
-  async say(user, room, text) {
+  async say(user, room, text, id) {
     if (!user.rooms.has(room)) throw new Refusal("You are not a member of this room");
-    const id = randomUUID();
-    await this.client.append(room, { id, author: user.name, text });
+    if (!/^[0-9a-f-]{36}$/.test(id)) throw new Refusal("The id must be a UUID"); // and so is no key of a bot
+    await this.client.append(room, { id, author: user.name, text }, { key: id });
     return { id };
   }
 }

@@ -1,6 +1,7 @@
 // @ts-check
 // The page. It reads the user's inbox and all rooms from the nodes with one poll, and writes through the backend.
 import { BEGINNING, Client, LoggedOutError } from "replog";
+import { Outbox } from "./outbox.js";
 
 /** @typedef {import("./backend.js").Invitation} Invitation */
 /** @typedef {import("./backend.js").Message} Message */
@@ -9,11 +10,12 @@ const byId = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.
 const report = (/** @type {Error} */ error) => void (byId("error").textContent = error.message);
 const element = (/** @type {string} */ tag, textContent = "") => Object.assign(document.createElement(tag), { textContent });
 
-/** @type {Map<string, {heading: string, button: HTMLElement, lines: HTMLElement}>} */
+/** @type {Map<string, {title: string, heading: string, button: HTMLElement, lines: HTMLElement}>} */
 const rooms = new Map();
-let current = "";
-/** @type {Promise<unknown>} */
-let submitted = Promise.resolve();
+const outbox = new Outbox((draft) => backend("/messages", draft), showProgress);
+/** @type {string} */
+let current = sessionStorage.room ?? "";
+let [user, connection] = ["", "connecting"];
 
 /**
  * @param {string} path
@@ -31,8 +33,10 @@ async function follow() {
   const client = new Client({
     urls: masters,
     token: async () => (await backend("/token")).token, // called again when the token has expired, or lacks a new room
-    onWarning: (text) => (byId("status").textContent = `${name}, ${text}`),
+    onWarning: showConnection,
   });
+  user = name;
+  outbox.resume();
   byId("login").hidden = true;
   byId("chat").hidden = false;
   /** @type {Record<string, string>} */
@@ -45,7 +49,7 @@ async function follow() {
     visibilityChange().then(() => hidden.abort());
     const follower = client.follow(offsets, { signal: hidden.signal, onError: report });
     for await (const { stream, values } of follower) {
-      byId("status").textContent = `${name}, connected to ${client.url}`;
+      showConnection(`connected to ${client.url}`);
       if (stream !== inbox) show(stream, /** @type {Message[]} */ (values));
       else {
         for (const invitation of /** @type {Invitation[]} */ (values)) {
@@ -64,13 +68,14 @@ function addRoom({ room, title, members }) {
   button.dataset.room = room;
   button.onclick = () => choose(room);
   byId("rooms").append(button);
-  rooms.set(room, { heading: `${title} · ${members.join(", ")}`, button, lines: element("div") });
+  rooms.set(room, { title, heading: `${title} · ${members.join(", ")}`, button, lines: element("div") });
   choose(current || room);
 }
 
 /** @param {string} chosen */
 function choose(chosen) {
-  current = chosen;
+  sessionStorage.room = current = chosen;
+  showProgress();
   for (const [room, { heading, button, lines }] of rooms) {
     button.ariaCurrent = String(room === chosen);
     if (room !== chosen) continue;
@@ -86,31 +91,63 @@ function choose(chosen) {
  * @param {Message[]} messages
  */
 function show(room, messages) {
-  for (const { author, text } of messages) rooms.get(room)?.lines.appendChild(element("p")).append(element("bdi", author), text);
+  for (const { id, author, text } of messages) {
+    rooms.get(room)?.lines.appendChild(element("p")).append(element("bdi", author), text);
+    outbox.remove(id);
+  }
   if (room === current) choose(room);
   else rooms.get(room)?.button.classList.add("unread");
 }
 
+/** @param {string} text */
+function showConnection(text) {
+  connection = text;
+  showStatus();
+}
+
+function showStatus() {
+  const count = outbox.entries.length;
+  byId("status").textContent = `${user}, ${count === 0 ? connection : count === 1 ? "1 message is waiting" : `${count} messages are waiting`}`;
+}
+
+/** Shows the messages that wait, each with its failure. */
+function showProgress() {
+  showStatus();
+  const items = outbox.entries.map((entry) => {
+    const { draft, failure } = entry;
+    const place = draft.room === current ? "" : ` in ${rooms.get(draft.room)?.title ?? "another room"}`;
+    const item = element("li");
+    item.append(element("bdi", draft.text), element("small", failure === undefined ? `waiting${place}` : `not confirmed${place}: ${failure}`));
+    if (failure === undefined) return item;
+    item.className = "failed";
+    item.appendChild(element("button", "Try again")).onclick = () => outbox.retry(entry);
+    item.appendChild(element("button", "Discard")).onclick = () => outbox.remove(draft.id);
+    return item;
+  });
+  byId("waiting").replaceChildren(...items);
+}
+
 /**
- * Sends one form after the other, so that messages keep their order during a takeover.
  * @param {string} id
- * @param {(fields: object) => Promise<unknown>} send
+ * @param {(fields: Record<string, FormDataEntryValue>) => Promise<unknown>} send
  */
 function onSubmit(id, send) {
   const form = /** @type {HTMLFormElement} */ (byId(id));
   form.onsubmit = (event) => {
     event.preventDefault();
-    const fields = { ...Object.fromEntries(new FormData(form)), room: current };
+    const fields = Object.fromEntries(new FormData(form));
     form.reset();
     byId("error").textContent = "";
-    submitted = submitted.then(() => send(fields)).catch(report);
+    send(fields).catch(report);
   };
 }
 
-onSubmit("say", (fields) => backend("/messages", fields));
+onSubmit("say", async ({ text }) => outbox.add(current, String(text)));
 onSubmit("open", async (fields) => choose((await backend("/rooms", fields)).room));
 onSubmit("login", async (fields) => {
-  sessionStorage.session = (await backend("/login", fields)).session;
+  const { session } = await backend("/login", fields);
+  sessionStorage.clear(); // the room and the messages of an earlier user
+  sessionStorage.session = session;
   location.reload();
 });
 if (sessionStorage.session) {

@@ -26,7 +26,7 @@ const connect = (/** @type {string} */ who, /** @type {string} */ token) =>
   new Client({ urls: masters, token, onWarning: (warning) => console.warn(`${who}: ${warning}`) });
 
 const backend = new Backend(connect("The backend", backendToken), masters, jwtSecret);
-const files = new Map([["/", here("index.html")], ["/chat.js", here("chat.js")]]);
+const files = new Map([["/", here("index.html")], ["/chat.js", here("chat.js")], ["/outbox.js", here("outbox.js")]]);
 const library = fileURLToPath(new URL(".", import.meta.resolve("replog")));
 for (const name of readdirSync(library)) files.set(`/replog/${name}`, join(library, name));
 const server = createServer(async (request, response) => {

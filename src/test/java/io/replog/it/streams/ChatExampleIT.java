@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.ColorScheme;
 import io.replog.it.harness.Chromium;
 import io.replog.it.harness.Ports;
@@ -116,6 +117,74 @@ public class ChatExampleIT {
     }
   }
 
+  @Test
+  void waitingMessagesAndTheRoomSurviveAReloadAndAFailureShowsBesideItsMessage() throws Exception {
+    assumeTrue(
+        Files.exists(PrintedPrograms.LIBRARIES), "src/build/outside-clients has not found Node.js");
+    try (Chromium browser = Chromium.start()) {
+      int port = Ports.free(5);
+      long master = start(port);
+      Page ada = signIn(browser.open(TestNode.url(port), 800, ColorScheme.LIGHT), "ada");
+      Page bob = signIn(browser.open(TestNode.url(port), 360, ColorScheme.DARK), "bob");
+      bob.fill("[name=title]", "Shared");
+      bob.fill("[name=guests]", "ada");
+      bob.press("[name=guests]", "Enter");
+      bob.waitForSelector("#heading:text('Shared ')");
+
+      // the outage lasts until the test lets the other nodes go on
+      long[] others =
+          example
+              .descendants()
+              .filter(one -> one.pid() != master && one.children().findAny().isEmpty())
+              .mapToLong(ProcessHandle::pid)
+              .toArray();
+      signal("STOP", others);
+      try {
+        assertThat(ProcessHandle.of(master).orElseThrow().destroyForcibly()).isTrue();
+        List.of("one", "two", MARKUP).forEach(text -> type(bob, text));
+        assertWaiting(bob, "onewaiting", "twowaiting", MARKUP + "waiting");
+        bob.reload();
+        assertWaiting(bob, "onewaiting", "twowaiting", MARKUP + "waiting");
+        assertThat(bob.textContent("#status")).isEqualTo("bob, 3 messages are waiting");
+        type(bob, "four");
+      } finally {
+        signal("CONT", others);
+      }
+      bob.waitForSelector("#status:text('connected to')");
+      assertThat(bob.textContent("#heading")).startsWith("Shared");
+      assertThat(bob.locator("#lines p").allTextContents())
+          .containsExactly("bobone", "bobtwo", "bob" + MARKUP, "bobfour");
+
+      bob.route(
+          "**/messages",
+          route -> route.fulfill(new Route.FulfillOptions().setStatus(500).setBody("No backend")));
+      List.of("discarded", "five").forEach(text -> type(bob, text));
+      bob.waitForSelector("#waiting .failed");
+      assertWaiting(bob, "discardednot confirmed: No backendTry againDiscard", "fivewaiting");
+      Chromium.assertAccessible(bob, "the chat with a failure");
+      bob.screenshot(
+          new Page.ScreenshotOptions().setPath(Path.of("target/screenshots/chat-failure.png")));
+      bob.click("text='Discard'");
+      bob.waitForSelector("#waiting .failed:has-text('five')");
+      bob.unroute("**/messages");
+      bob.click("text='Try again'");
+      assertShown(ada, 1, "bobone", "bobtwo", "bob" + MARKUP, "bobfour", "bobfive");
+      assertThat(browser.newErrors()).allMatch(one -> one.startsWith("Failed to load resource"));
+    }
+  }
+
+  private static void signal(String name, long... processes) throws Exception {
+    for (long pid : processes) {
+      assertThat(new ProcessBuilder("kill", "-" + name, "" + pid).start().waitFor()).isZero();
+    }
+  }
+
+  private static void assertWaiting(Page page, String... expected) {
+    Locator items = page.locator("#waiting li");
+    items.nth(expected.length - 1).waitFor();
+    assertThat(items.allTextContents()).containsExactly(expected);
+  }
+
   /** A token lasts for seconds here, so a poll can get 401 in every step. */
   private static List<String> errorsExceptExpiries(Chromium browser) {
     return browser.newErrors().stream()
@@ -138,7 +207,7 @@ public class ChatExampleIT {
                 answers.push((await poll.json()).pages[0].status);
                 for (const path of [`/v1/stream/${room}`, '/v1/streams', '/messages']) answers.push((await ask(path)).status);
               }
-              answers.push(await (await post('/messages', { room, text: 'x' })).text());
+              answers.push(await (await post('/messages', { room, text: 'x', id: crypto.randomUUID() })).text());
               answers.push(await (await post('/login', { name: 'bob', password: 'a guess' })).text());
               return answers.join();
             }
@@ -217,6 +286,10 @@ public class ChatExampleIT {
 
   private static void say(Page page, int room, String text) {
     page.locator("nav button").nth(room).click();
+    type(page, text);
+  }
+
+  private static void type(Page page, String text) {
     page.fill("[name=text]", text);
     page.press("[name=text]", "Enter");
   }

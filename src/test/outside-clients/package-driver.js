@@ -1,10 +1,10 @@
-// Lets ClientPackagesIT call the TypeScript package, as package_driver.py does for the Python one.
+// Lets the tests in Java call the TypeScript package, as package_driver.py does for the Python one.
 // Each line of the input is a call, and runs beside the others.
 import { createInterface } from "node:readline";
 import { Client, ReplogError } from "replog";
 import { signToken } from "replog/sign";
 
-const [clients, followers, gates] = [new Map(), new Map(), new Map()];
+const [clients, followers, gates, producers] = [new Map(), new Map(), new Map(), new Map()];
 
 function plain(key, value) {
   if (value instanceof Uint8Array) return Buffer.from(value).toString("base64");
@@ -64,6 +64,11 @@ async function serve({ id, client: name, call, args, options: { deadlineMs, ...o
   if (call === "connect") return connect(id, name, options);
   if (call === "proceed") return gates.get(args[0])();
   if (["follow", "work", "produce"].includes(call)) return { follow, work, produce }[call](id, client, args, options);
+  if (call === "producer") return void producers.set(id, client.producer(args[0], options));
+  if (call === "send") return void (await Promise.all(args[1].map((value) => producers.get(args[0]).send(value))));
+  if (call === "flush") return producers.get(args[0]).flush();
+  if (call === "closeProducer") return producers.get(args[0]).close();
+  if (call === "workWithYield") return client.work(...args, function* (job) { yield job; });
   if (call === "drain") return client.drain(options.graceMs);
   const values = args.map((arg) => (arg?.base64 ? Buffer.from(arg.base64, "base64") : arg));
   const result = client[call](...values, ...(Object.keys(options).length > 0 ? [options] : []));

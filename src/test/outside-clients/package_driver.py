@@ -1,4 +1,4 @@
-"""Lets ClientPackagesIT call the Python package, as package-driver.js does for the TypeScript one.
+"""Lets the tests in Java call the Python package, as package-driver.js does for the TypeScript one.
 
 The argument is "blocking" or "asyncio". Each line of the input is a call, and runs beside the others.
 """
@@ -19,7 +19,7 @@ from collections.abc import AsyncIterable, Iterator
 import replog
 
 IS_BLOCKING = sys.argv[1] == "blocking"
-clients, followers, gates = {}, {}, {}
+clients, followers, gates, producers = {}, {}, {}, {}
 output = threading.Lock()
 
 
@@ -125,6 +125,23 @@ async def produce(id, client, name, **options):
     return count
 
 
+async def use_producer(id, client, call, first, values=(), **options):
+    """The first argument is the name of a new producer's stream, or the id of the call that has made the producer."""
+    if call == "producer":
+        producers[id] = client.producer(first, **options)
+    elif call == "send" and IS_BLOCKING:
+        await run(list, map(producers[first].send, values))
+    elif call == "send":
+        for value in values:
+            await producers[first].send(value)
+    else:
+        await run(producers[first].flush if call == "flush" else producers[first].close)
+
+
+def generator(job):
+    yield job
+
+
 def snake(name):
     return re.sub("[A-Z]", lambda letter: "_" + letter[0].lower(), name)
 
@@ -143,6 +160,12 @@ async def serve(id, client, call, args, options):
             result = gates[args[0]].set()
         elif call in ("follow", "work", "produce"):
             result = await globals()[call](id, clients[client], *args, **options)
+        elif call in ("producer", "send", "flush", "closeProducer"):
+            result = await use_producer(id, clients[client], call, *args, **options)
+        elif call == "workWithYield":
+            result = await run(clients[client].work, *args, generator)
+        elif call == "close":
+            result = await run(clients[client].close if IS_BLOCKING else clients[client].aclose)
         else:
             result = await run(getattr(clients[client], snake(call)), *args, **options)
         say(id=id, result=result)

@@ -231,7 +231,7 @@ class ClientProducersIT {
   }
 
   @Test
-  void afterARestoreOnlyAJavaProducerThatHasLostAppendsFails() throws Exception {
+  void afterARestoreAppendsGoOnAndOnlyAProducerThatHasLostAppendsFails() throws Exception {
     TestNode node = startNode();
     NodeApi api = node.api();
     List<Client> clients = connect("" + node.url());

@@ -97,7 +97,7 @@ public final class PackageDriver implements AutoCloseable {
   }
 
   public Client connect(Map<String, ?> options) {
-    String id = "client-" + ids.get();
+    String id = "client-" + ids.getAndIncrement();
     Call connection = send(id, "connect", List.of(), options);
     connection.result();
     return new Client(this, id, connection);
@@ -109,6 +109,12 @@ public final class PackageDriver implements AutoCloseable {
         PATIENCE,
         () ->
             assertThat(warnings.events).anySatisfy(one -> assertThat(one.text()).contains(parts)));
+  }
+
+  /** Lets the driver's program come to its end, without closing anything. Returns its exit code. */
+  public int endProgram() throws IOException {
+    process.getOutputStream().close();
+    return process.onExit().orTimeout(PATIENCE.toSeconds(), TimeUnit.SECONDS).join().exitValue();
   }
 
   @Override

@@ -106,7 +106,8 @@ final class OpenProducers {
       }
     }
     for (var flush : flushes) {
-      if (flush.loss("the program has ended") instanceof IllegalStateException loss) {
+      IllegalStateException loss = flush.loss("the program has ended");
+      if (loss != null) {
         print(loss);
       }
     }

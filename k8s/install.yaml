@@ -1,9 +1,18 @@
 # Made from helm/replog; write it again with:
 #   mvn -q -Dtest=ChartFilesTest -Dchart.files=write test
-# kubectl apply -f k8s/namespace.yaml -f k8s/claim.yaml -f k8s/install.yaml
 # `kubectl delete -f k8s/install.yaml` keeps the log, because the claims are not in this file.
-# A secret cannot be in a public file, so here nodes do not authenticate each other: for trials
-# only. The chart makes a secret for each release.
+# Secrets cannot be in a public file, so the pods wait for a Secret. These lines create it, and install:
+#
+# kubectl apply -f k8s/namespace.yaml
+# (a=$(openssl rand -hex 20) c=$(openssl rand -hex 20) r=$(openssl rand -hex 20); kubectl -n replog create -f - <<END
+# apiVersion: v1
+# kind: Secret
+# metadata: {name: replog-security, labels: {app.kubernetes.io/name: replog, app.kubernetes.io/instance: replog}}
+# stringData: {cluster-secret: "$(openssl rand -hex 24)", append-token: "$a", client-token: "$c", read-token: "$r",
+#   tokens: "writer append $a\nadmin operate $c\nreader read $r\n"}
+# END
+# )
+# kubectl apply -f k8s/claim.yaml -f k8s/install.yaml
 ---
 # Source: replog/templates/master-networkpolicy.yaml
 # Limits which pods may connect to the masters. Outgoing connections are not limited, because the address
@@ -334,7 +343,7 @@ spec:
   template:
     metadata:
       labels:
-        replog.io/template: "07eabcc3d2"
+        replog.io/template: "79ae33737c"
         app.kubernetes.io/name: replog
         app.kubernetes.io/instance: replog
         app.kubernetes.io/component: master
@@ -416,9 +425,25 @@ spec:
               value: 2m
             - name: REPLOG_KUBERNETES_EXIT_ZERO
               value: "true"
+            - name: REPLOG_AUTH_TOKENS_FILE
+              value: /etc/replog/auth/tokens
+            - name: REPLOG_AUTH_OPEN_METRICS
+              value: "false"
+            - name: REPLOG_AUTH_OPEN_LOOPBACK
+              value: "true"
+            - name: REPLOG_AUTH_KUBERNETES_SECRET
+              value: replog-security
+            - name: REPLOG_TLS_REQUIRED
+              value: "false"
+            - name: REPLOG_TLS_NAMES
+              value: replog,replog.$(POD_NAMESPACE),replog.$(POD_NAMESPACE).svc,replog.$(POD_NAMESPACE).svc.cluster.local,replog-read,replog-read.$(POD_NAMESPACE),replog-read.$(POD_NAMESPACE).svc,replog-read.$(POD_NAMESPACE).svc.cluster.local
             # for replog commands run with `kubectl exec`
             - name: REPLOG_URL
               value: http://127.0.0.1:8080
+            - name: REPLOG_TOKEN_FILE
+              value: /etc/replog/auth/client-token
+            - name: REPLOG_CLUSTER_SECRET_FILE
+              value: /etc/replog/auth/cluster-secret
             - name: POD_IP
               valueFrom:
                 fieldRef:
@@ -485,6 +510,9 @@ spec:
               mountPath: /data
             - name: tmp
               mountPath: /tmp
+            - name: auth
+              mountPath: /etc/replog/auth
+              readOnly: true
       volumes:
         - name: data
           persistentVolumeClaim:
@@ -492,6 +520,10 @@ spec:
         - name: tmp
           emptyDir:
             sizeLimit: 64Mi
+        - name: auth
+          secret:
+            secretName: replog-security
+            defaultMode: 0440
 ---
 # Source: replog/templates/secondary-statefulset.yaml
 apiVersion: apps/v1
@@ -598,9 +630,25 @@ spec:
               value: 2m
             - name: REPLOG_KUBERNETES_EXIT_ZERO
               value: "true"
+            - name: REPLOG_AUTH_TOKENS_FILE
+              value: /etc/replog/auth/tokens
+            - name: REPLOG_AUTH_OPEN_METRICS
+              value: "false"
+            - name: REPLOG_AUTH_OPEN_LOOPBACK
+              value: "true"
+            - name: REPLOG_AUTH_KUBERNETES_SECRET
+              value: replog-security
+            - name: REPLOG_TLS_REQUIRED
+              value: "false"
+            - name: REPLOG_TLS_NAMES
+              value: replog,replog.$(POD_NAMESPACE),replog.$(POD_NAMESPACE).svc,replog.$(POD_NAMESPACE).svc.cluster.local,replog-read,replog-read.$(POD_NAMESPACE),replog-read.$(POD_NAMESPACE).svc,replog-read.$(POD_NAMESPACE).svc.cluster.local
             # for replog commands run with `kubectl exec`
             - name: REPLOG_URL
               value: http://127.0.0.1:8080
+            - name: REPLOG_TOKEN_FILE
+              value: /etc/replog/auth/client-token
+            - name: REPLOG_CLUSTER_SECRET_FILE
+              value: /etc/replog/auth/cluster-secret
             - name: POD_INDEX
               valueFrom:
                 fieldRef:
@@ -659,10 +707,17 @@ spec:
               mountPath: /data
             - name: tmp
               mountPath: /tmp
+            - name: auth
+              mountPath: /etc/replog/auth
+              readOnly: true
       volumes:
         - name: tmp
           emptyDir:
             sizeLimit: 64Mi
+        - name: auth
+          secret:
+            secretName: replog-security
+            defaultMode: 0440
   volumeClaimTemplates:
     # The API server adds apiVersion and kind, and Argo CD would report them as a difference.
     - apiVersion: v1

@@ -3,8 +3,8 @@
 import threading
 import time
 
-from .cluster import MASTER, RELEASE, SECONDARIES, Broken, Cluster, Failed, Json, Skipped, run, until
-from .first_hour import append_and_look, forwarded
+from .cluster import CHART, LOAD_POD, MASTER, RELEASE, SECONDARIES, Broken, Cluster, Failed, Json, Skipped, run, settings, until
+from .first_hour import append_and_look, expect, forwarded
 from .load import Load
 from .shared import new_namespace, nodes
 
@@ -20,6 +20,35 @@ def install(cluster: Cluster, load: Load) -> str:
         raise Failed(f"NOTES do not begin with what w=all does:\n{notes}")
     cluster.await_whole()
     return f"first append after {took:.1f} s"
+
+
+def strangers(cluster: Cluster, load: Load) -> str:
+    """the default values, but no NetworkPolicies: a pod without a token gets 401; a port-forward, exec, helm test and tokens get in"""
+    new_namespace(cluster, load)
+    cluster.values = {**cluster.given, "networkPolicy.enabled": "false"}
+    cluster.helm("install", str(CHART), "--wait", "--timeout=300s", *settings(cluster.values), seconds=310)
+    readme(cluster, load)
+    helm_test(cluster, load)
+    cluster.replog("replog-secondary-0", "append", "through-a-secondary", "--url", "http://replog:8080")
+    expect(cluster.replog("replog-secondary-0", "status"), "Disk of master-0")  # only the master knows that
+    cluster.start_pod(LOAD_POD, load.image, ["sleep", "infinity"], {"APPEND": "append-token", "METRICS": "metrics-token"})
+    cluster.kubectl("wait", f"pod/{LOAD_POD}", "--for=condition=Ready", "--timeout=60s")
+    requests = [("GET", "/messages"), ("POST", "/messages"), ("DELETE", "/v1/stream/a"), ("POST", "/trim"), ("GET", "/prometheus")]
+    addresses = [RELEASE, f"{RELEASE}-read", cluster.pods("master")[0]["status"]["podIP"]]
+    for address in addresses:
+        for method, path in requests:
+            for host in (RELEASE, "localhost"):
+                expect(plain_request(cluster, address, f"{method} {path}", f"Host: {host}"), "^HTTP/1.1 401 ", "Secret replog-security has")
+        expect(plain_request(cluster, address, "GET /prometheus", f"Host: {RELEASE}\\r\\nAuthorization: Bearer $METRICS"), "^HTTP/1.1 200 ")
+    cluster.kubectl("exec", LOAD_POD, "--", "sh", "-c", "REPLOG_TOKEN=$APPEND replog append from-a-pod --url http://replog:8080")
+    expect(cluster.replog(MASTER, "read"), r"^hello\nhelm test.*\nthrough-a-secondary\nfrom-a-pod\n$")
+    return f"{2 * len(addresses) * len(requests)} requests got 401"
+
+
+def plain_request(cluster: Cluster, address: str, line: str, headers: str) -> str:
+    """Sends a request without TLS from the pod of the load, whose shell expands the headers. Returns the whole response."""
+    request = rf"{line} HTTP/1.1\r\n{headers}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
+    return cluster.kubectl("exec", LOAD_POD, "--", "timeout", "30", "bash", "-c", f'exec 3<>/dev/tcp/{address}/8080; printf "{request}" >&3; cat <&3')
 
 
 def helm_test(cluster: Cluster, load: Load) -> None:

@@ -19,13 +19,16 @@ class Load:
         self.has_service = False  # a reinstalled Service has another address
         self.has_streams = False
 
-    def ensure(self, by_name: bool = False) -> None:
-        """Starts the load. by_name: it looks the Services up for each connection, and so survives a reinstallation."""
+    def ensure(self, by_name: bool = False, with_token: bool = False) -> None:
+        """Starts the load. by_name: it looks the Services up for each connection, and so survives a reinstallation.
+
+        with_token: it sends a token even without security.enabled.
+        """
         if self.begun:
             return
         self.begun = self.has_service = True
         service = self.cluster.get("service", RELEASE)["spec"]
-        self.cluster.address, self.cluster.has_tokens = f"{service['clusterIP']}:8080", "replog.io/tokens" in service["selector"]
+        self.cluster.address, self.cluster.has_tokens = f"{service['clusterIP']}:8080", with_token or "replog.io/tokens" in service["selector"]
         self.has_streams = False
         secondaries = self.cluster.get("service", f"{RELEASE}-read")["spec"]["clusterIP"]
         if by_name:

@@ -250,14 +250,17 @@ http:
   origins: []
 
 security:
-  # -- Require a token and TLS from clients. The notes of the release (`helm get notes`) show how a client gets the
-  # token and the CA certificate
+  # -- Require a token and TLS from all clients, also through a port-forward. The notes of the release
+  # (`helm get notes`) show how a client gets the token and the CA certificate
   enabled: false
+  # -- Without `enabled`, require a token from other pods, but no TLS. A port-forward and `kubectl exec` need no token.
+  # Has no effect with `allowAnonymous`, or without `nodes`
+  podTokens: true
   # -- Nodes authenticate each other by mutual TLS. The chart generates the shared secret. `helm template` generates a
   # new secret each time: use `auth.existingSecret` there, or `false` for experiments
   nodes: true
-  # -- Let clients outside the namespace read, append and change the cluster without a token. Without tokens, an
-  # Ingress, an HTTPRoute, a LoadBalancer and a NodePort need this value
+  # -- Let all clients, also those outside the namespace, read, append and change the cluster without a token. Without
+  # `enabled`, an Ingress, an HTTPRoute, a LoadBalancer and a NodePort need this value
   allowAnonymous: false
 
 auth:
@@ -299,8 +302,8 @@ ingress:
   className: ""
   # -- Host name. Empty: all hosts
   host: ""
-  # -- Name of an existing Secret with the certificate for `host`. Empty: the controller's default certificate if
-  # clients need tokens, else no TLS
+  # -- Name of an existing Secret with the certificate for `host`. Empty: the controller's default certificate with
+  # `security.enabled`, else no TLS
   tlsSecret: ""
   # -- Annotations of the Ingress
   annotations: {}
@@ -362,8 +365,8 @@ rbac:
 networkPolicy:
   # -- Create NetworkPolicies. They do not affect port-forwards and probes, which come from the Kubernetes node
   enabled: true
-  # -- Peers (NetworkPolicy) that may connect to the masters. Empty: every pod of the namespace; with tokens or
-  # `security.allowAnonymous`, everybody
+  # -- Peers (NetworkPolicy) that may connect to the masters. Empty: every pod of the namespace; with
+  # `security.enabled` or `security.allowAnonymous`, everybody
   clients: []
   # -- Peers (NetworkPolicy) that may connect to the secondaries, in addition to the pods of the release. Default: every
   # pod in the namespace

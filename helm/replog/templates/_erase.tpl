@@ -1,9 +1,9 @@
 {{/*
-What a pod needs to call the cluster as a client: one token and the certificate of the nodes' authority. It gets no key of
-a node, no other token, and not the secret that signs the tokens of users.
+What a pod needs to call the cluster as a client: one token and, with TLS, the certificate of the nodes' authority. It gets no
+key of a node, no other token, and not the secret that signs the tokens of users.
 */}}
 {{- define "replog.callerEnv" -}}
-{{- if include "replog.tokens" . }}
+{{- if include "replog.anyTokens" . }}
 - name: REPLOG_TOKEN_FILE
   value: /etc/replog/auth/client-token
 {{- end }}
@@ -14,7 +14,7 @@ a node, no other token, and not the secret that signs the tokens of users.
 {{- end -}}
 
 {{- define "replog.callerMounts" -}}
-{{- if include "replog.tokens" . }}
+{{- if include "replog.anyTokens" . }}
 - name: token
   mountPath: /etc/replog/auth
   readOnly: true
@@ -27,7 +27,7 @@ a node, no other token, and not the secret that signs the tokens of users.
 {{- end -}}
 
 {{- define "replog.callerVolumes" -}}
-{{- if include "replog.tokens" . }}
+{{- if include "replog.anyTokens" . }}
 - name: token
   secret:
     secretName: {{ include "replog.secret" . | toYaml }}

@@ -92,7 +92,7 @@ default
 {{- end -}}
 {{- $exposed := or (ne .Values.service.type "ClusterIP") (.Values.ingress).enabled (.Values.httpRoute).parentRefs -}}
 {{- if and $exposed (not (include "replog.tokens" .)) (not .Values.security.allowAnonymous) -}}
-{{- fail "security.enabled: service.type, ingress or httpRoute would let everybody read, append and trim the log. Set security.enabled=true to require tokens, or security.allowAnonymous=true" -}}
+{{- fail "security.enabled: service.type, ingress or httpRoute would expose a log that does not require TLS and a token from every client. Set security.enabled=true to require them, or security.allowAnonymous=true" -}}
 {{- end -}}
 {{- if not (or (include "replog.tokens" .) .Values.security.allowAnonymous) -}}
 {{- range concat (.Values.networkPolicy.clients | default list) (.Values.networkPolicy.readers | default list) -}}
@@ -200,8 +200,21 @@ default
 {{- mulf (trimSuffix $unit .) (get $factors $unit) | ceil | int64 -}}
 {{- end -}}
 
-{{/* True if clients need a token. */}}
+{{/* True if every client needs a token and TLS. Only then may the release be exposed. */}}
 {{- define "replog.tokens" -}}{{ if or .Values.security.enabled .Values.auth.existingSecret }}true{{ end }}{{- end -}}
+
+{{/*
+True if other pods need a token, but a port-forward needs none, which is the default. Values that --reuse-values has
+taken from 0.11.0 lack podTokens, so that release stays as it is. Settings of the user's own in extraEnv also stay as they are.
+*/}}
+{{- define "replog.podTokens" -}}
+{{- $isOn := and .Values.security.podTokens .Values.security.nodes (not .Values.security.allowAnonymous) (not (include "replog.tokens" .)) -}}
+{{- range .Values.extraEnv }}{{ $isOn = and $isOn (not (has .name (list "REPLOG_AUTH_TOKENS_FILE" "REPLOG_AUTH_ALLOW_ANONYMOUS"))) }}{{ end -}}
+{{- if $isOn }}true{{ end -}}
+{{- end -}}
+
+{{/* True if a client in another pod needs a token. */}}
+{{- define "replog.anyTokens" -}}{{ or (include "replog.tokens" .) (include "replog.podTokens" .) }}{{- end -}}
 
 {{/*
 The label of masters that require tokens. During the upgrade that turns tokens on, the old masters still run without
@@ -209,12 +222,14 @@ tokens. The Service and the open NetworkPolicy select this label, so that they n
 */}}
 {{- define "replog.tokensLabel" -}}replog.io/tokens: "true"{{- end -}}
 
-{{/* Rejects an upgrade that turns off the tokens of an existing StatefulSet ("live") by omission. */}}
+{{/* Rejects an upgrade that drops replog.tokens from an existing StatefulSet ("live") by omission, also for replog.podTokens. */}}
 {{- define "replog.checkTokens" -}}
 {{- if not (or (include "replog.tokens" .root) .root.Values.security.allowAnonymous) -}}
 {{- range dig "spec" "template" "spec" "containers" list .live -}}
+{{- $isStrict := true -}}
+{{- range .env }}{{ $isStrict = and $isStrict (ne .name "REPLOG_AUTH_OPEN_LOOPBACK") }}{{ end -}}
 {{- range .env -}}
-{{- if and (eq .name "REPLOG_AUTH_TOKENS_FILE") (not (has . $.root.Values.extraEnv)) -}}
+{{- if and $isStrict (eq .name "REPLOG_AUTH_TOKENS_FILE") (not (has . $.root.Values.extraEnv)) -}}
 {{- fail "security.enabled: this release requires tokens, and the upgrade would turn them off. Use --reuse-values, or repeat the values of the installation. To turn tokens off, set security.allowAnonymous=true for one upgrade; this value also opens the masters to all namespaces, unless you set networkPolicy.clients" -}}
 {{- end -}}
 {{- end -}}
@@ -294,9 +309,12 @@ its own namespace, which differs from the release's if a backup tool has copied 
 {{- join "," $names -}}
 {{- end -}}
 
-{{/* Environment variables with which replog commands authenticate. They refer to files of replog.trustMounts. */}}
+{{/*
+Environment variables with which replog commands authenticate. They refer to files of replog.trustMounts. A command in a
+node's pod also gets the token with replog.podTokens, because `status`, `append` and `recover` ask other nodes.
+*/}}
 {{- define "replog.clientEnv" -}}
-{{- if include "replog.tokens" . }}
+{{- if include "replog.anyTokens" . }}
 - name: REPLOG_TOKEN_FILE
   value: /etc/replog/auth/client-token
 {{- end }}
@@ -496,7 +514,10 @@ a namespace such as "tools" it is also a public domain, whose owner could reach 
 - name: REPLOG_HTTP_HOSTS
   value: {{ concat . (list ($.Values.ingress).host) (($.Values.httpRoute).hostnames | default list) (include "replog.serviceHosts" $ | splitList ",") | compact | uniq | join "," | quote }}
 {{- end }}
-{{- if include "replog.tokens" . }}
+{{- if and .Values.auth.jwtSecret (not (include "replog.tokens" .)) }}
+{{- fail "auth.jwtSecret requires security.enabled or auth.existingSecret, because the users' tokens need TLS" }}
+{{- end }}
+{{- if include "replog.anyTokens" . }}
 - name: REPLOG_AUTH_TOKENS_FILE
   value: /etc/replog/auth/tokens
 - name: REPLOG_AUTH_OPEN_METRICS
@@ -505,8 +526,12 @@ a namespace such as "tools" it is also a public domain, whose owner could reach 
 - name: REPLOG_AUTH_JWT_SECRET_FILE
   value: /etc/replog/jwt/jwt-secret
 {{- end }}
-{{- else if .Values.auth.jwtSecret }}
-{{- fail "auth.jwtSecret requires security.enabled or auth.existingSecret; without tokens everybody may read every stream" }}
+{{- if include "replog.podTokens" . }}
+- name: REPLOG_AUTH_OPEN_LOOPBACK
+  value: "true"
+- name: REPLOG_AUTH_KUBERNETES_SECRET
+  value: {{ include "replog.secret" . }}
+{{- end }}
 {{- else if .Values.security.allowAnonymous }}
 - name: REPLOG_AUTH_ALLOW_ANONYMOUS
   value: "true"

@@ -31,7 +31,7 @@ data:
 stringData:
   # nodes derive their certificate authority from this secret and authenticate each other with it
   cluster-secret: {{ randAlphaNum 48 }}
-  # clients need a token if security.enabled is set
+  # the tokens of clients
   tokens: |
     admin operate {{ $token }}
     metrics metrics {{ $metrics }}

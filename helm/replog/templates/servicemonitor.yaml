@@ -36,7 +36,7 @@ spec:
         insecureSkipVerify: true
         {{- end }}
       {{- end }}
-      {{- if and (include "replog.tokens" $) (not $.Values.auth.openMetrics) }}
+      {{- if and (include "replog.anyTokens" $) (not $.Values.auth.openMetrics) }}
       authorization:
         credentials:
           name: {{ include "replog.secret" $ | toYaml }}

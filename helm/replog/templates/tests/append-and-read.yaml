@@ -1,5 +1,7 @@
 {{- $secondaries := int .Values.secondaries.replicaCount -}}
 {{- $w := min 2 (add1 $secondaries) -}}
+{{- /* A command that has a token and an authority refuses an http URL. */ -}}
+{{- $hasTls := not (empty (include "replog.tls" .)) -}}
 # Appends a message with w={{ $w }} and reads it from a secondary.
 apiVersion: v1
 kind: Pod
@@ -34,7 +36,7 @@ spec:
           value: {{ include "replog.scheme" . }}://{{ include "replog.fullname" . }}:{{ int .Values.service.port }}
         - name: READ
           value: {{ include "replog.scheme" . }}://{{ include "replog.fullname" . }}{{ if $secondaries }}-read{{ end }}:{{ int .Values.service.port }}
-        {{- with include "replog.clientEnv" . | trim }}
+        {{- with include (ternary "replog.clientEnv" "replog.callerEnv" $hasTls) . | trim }}
         {{- . | nindent 8 }}
         {{- end }}
       command:
@@ -62,13 +64,13 @@ spec:
       volumeMounts:
         - name: tmp
           mountPath: /tmp
-        {{- with include "replog.trustMounts" . | trim }}
+        {{- with include (ternary "replog.trustMounts" "replog.callerMounts" $hasTls) . | trim }}
         {{- . | nindent 8 }}
         {{- end }}
   volumes:
     - name: tmp
       emptyDir:
         sizeLimit: 64Mi
-    {{- with include "replog.trustVolumes" . | trim }}
+    {{- with include (ternary "replog.trustVolumes" "replog.callerVolumes" $hasTls) . | trim }}
     {{- . | nindent 4 }}
     {{- end }}

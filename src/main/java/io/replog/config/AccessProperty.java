@@ -5,6 +5,7 @@ import static io.replog.config.SettingType.directory;
 import static io.replog.config.SettingType.file;
 import static io.replog.config.SettingType.hosts;
 import static io.replog.config.SettingType.number;
+import static io.replog.config.SettingType.objectName;
 import static io.replog.config.SettingType.secret;
 
 import io.replog.config.Flag.Scope;
@@ -35,6 +36,21 @@ public final class AccessProperty {
       TRUST
           .setting("auth.open-metrics", bool(), "false")
           .describedAs("Serve `/prometheus` without a token even if other requests need one.");
+  public static final Property<Boolean> OPEN_LOOPBACK =
+      TRUST
+          .setting("auth.open-loopback", bool(), "false")
+          .describedAs(
+              "A request from `127.0.0.1` or `::1` needs no token, and then has the role `operate`,"
+                  + " if its `Host` is `localhost` or a loopback address. Such a node also works"
+                  + " with nodes that have no tokens, and may start without tokens later. The chart"
+                  + " [sets this by default](../operate/security.md#kubernetes). Requires"
+                  + " `auth.tokens-file`.");
+  public static final Property<String> TOKENS_SECRET =
+      TRUST
+          .setting("auth.kubernetes-secret", objectName())
+          .describedAs(
+              "The name of the Kubernetes Secret with the clients' tokens. The node only names it"
+                  + " in its 401.");
   public static final Property<Boolean> ALLOW_ANONYMOUS =
       TRUST
           .setting("auth.allow-anonymous", bool(), "false")

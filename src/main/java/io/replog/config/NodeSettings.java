@@ -291,6 +291,8 @@ public record NodeSettings(
    * @param tokens the file with the tokens of clients; null: clients need no token
    * @param jwtSecret the file with the secrets of signed tokens; null: the node accepts none
    * @param openMetrics whether {@code /prometheus} answers without a token
+   * @param openLoopback whether requests from 127.0.0.1 and ::1 need no token
+   * @param tokensSecret the Kubernetes Secret that a 401 names; null: none
    * @param allowAnonymous whether a node may lack tokens that it had, or that other nodes have
    * @param certificate with which nodes authenticate each other; null: no encryption, and anybody
    *     can act as a node
@@ -304,6 +306,8 @@ public record NodeSettings(
       @Nullable Path tokens,
       @Nullable Path jwtSecret,
       boolean openMetrics,
+      boolean openLoopback,
+      @Nullable String tokensSecret,
       boolean allowAnonymous,
       @Nullable Certificate certificate,
       boolean tlsRequired,

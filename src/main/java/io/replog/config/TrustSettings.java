@@ -61,6 +61,14 @@ final class TrustSettings {
                   settings.source(AccessProperty.JWT_SECRET_FILE),
                   AccessProperty.TOKENS_FILE.name()));
     }
+    boolean openLoopback = settings.get(AccessProperty.OPEN_LOOPBACK);
+    if (openLoopback && tokens == null) {
+      throw new InvalidSettingException(
+          "%s requires %s; without it no address needs a token"
+              .formatted(
+                  settings.source(AccessProperty.OPEN_LOOPBACK),
+                  AccessProperty.TOKENS_FILE.name()));
+    }
     NodeSettings.Certificate certificate = certificate();
     String requires =
         " requires %s or %s; without a certificate "
@@ -99,6 +107,8 @@ final class TrustSettings {
         tokens,
         jwtSecret,
         settings.get(AccessProperty.OPEN_METRICS),
+        openLoopback,
+        settings.find(AccessProperty.TOKENS_SECRET).orElse(null),
         settings.get(AccessProperty.ALLOW_ANONYMOUS),
         certificate,
         settings.get(AccessProperty.TLS_REQUIRED),

@@ -110,7 +110,7 @@ final class NodeTrust {
    * pod has the log already. A new pod without tokens, as after a rollback, must not get the log.
    */
   private ClientPolicy clientPolicy() {
-    if (tokens != null) {
+    if (strictTokens() != null) {
       return ClientPolicy.TOKENS;
     }
     DataDirectory open = directory;
@@ -119,6 +119,15 @@ final class NodeTrust {
     return (isInPod && hasLog) || settings.allowAnonymous()
         ? ClientPolicy.MIXED
         : ClientPolicy.ANONYMOUS;
+  }
+
+  /**
+   * Returns the tokens if they exempt nobody, else null. Towards other nodes and in its data
+   * directory, a node that exempts loopback counts as one without tokens. So the chart's default
+   * can be rolled back, and cannot replace stricter tokens by omission.
+   */
+  private @Nullable WatchedFile<Tokens> strictTokens() {
+    return settings.openLoopback() ? null : tokens;
   }
 
   private static @Nullable WatchedFile<SignedTokens> signedTokens(NodeSettings.Trust settings) {
@@ -214,7 +223,13 @@ final class NodeTrust {
             peers,
             tls,
             new AccessSettings(
-                tokens, signed, tls, settings.tlsRequired(), settings.openMetrics()));
+                tokens,
+                signed,
+                tls,
+                settings.tlsRequired(),
+                settings.openMetrics(),
+                settings.openLoopback(),
+                settings.tokensSecret()));
   }
 
   /** Micronaut properties. */
@@ -382,8 +397,8 @@ final class NodeTrust {
     if (!settings.allowAnonymous()) {
       requireAsBefore(
           node.data().resolve(NEEDS_TOKENS),
-          tokens,
-          "tokens",
+          strictTokens(),
+          tokens == null ? "tokens" : "tokens for every address",
           ", or set replog.auth.allow-anonymous (docs/operate/security.md, \"Turning tokens"
               + " off\")");
     }
@@ -430,7 +445,7 @@ final class NodeTrust {
       if (tls != null) {
         mark(data.resolve(NEEDS_CERTIFICATE));
       }
-      if (tokens != null) {
+      if (strictTokens() != null) {
         mark(data.resolve(NEEDS_TOKENS));
       } else {
         DurableFiles.delete(data.resolve(NEEDS_TOKENS));

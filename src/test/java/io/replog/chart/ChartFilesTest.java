@@ -41,9 +41,10 @@ class ChartFilesTest {
   @Test
   void installYamlAndClaimYamlAreTheRenderedChart() throws IOException {
     String made = "# Made from helm/replog; write it again with:\n#   " + COMMAND + "\n";
-    String rendered = Chart.text(Map.of("security.nodes", "false")).replaceAll("(?m)[ \t]+$", "");
+    String rendered = Chart.text(Map.of()).replaceAll("(?m)[ \t]+$", "");
     Map<Boolean, String> parts =
         Stream.of(rendered.split("(?m)^(?=---$)"))
+            .filter(part -> !part.contains("\nkind: Secret\n"))
             .collect(
                 partitioningBy(
                     part -> part.contains("\nkind: PersistentVolumeClaim\n"), joining()));
@@ -51,11 +52,11 @@ class ChartFilesTest {
         INSTALL,
         made
             + """
-            # kubectl apply -f k8s/namespace.yaml -f k8s/claim.yaml -f k8s/install.yaml
             # `kubectl delete -f k8s/install.yaml` keeps the log, because the claims are not in this file.
-            # A secret cannot be in a public file, so here nodes do not authenticate each other: for trials
-            # only. The chart makes a secret for each release.
+            # Secrets cannot be in a public file, so the pods wait for a Secret. These lines create it, and install:
+            #
             """
+            + installation().replaceAll("(?m)^(?=.)", "# ")
             + parts.get(false));
     check(
         INSTALL.resolveSibling("claim.yaml"),
@@ -113,6 +114,15 @@ class ChartFilesTest {
         .contains(
             "icon: data:image/svg+xml;base64,"
                 + Base64.getEncoder().encodeToString(line.getBytes(UTF_8)));
+  }
+
+  /** Returns the manual's lines that install the manifests. */
+  private static String installation() throws IOException {
+    Matcher block =
+        Pattern.compile("(?s)```sh without-helm\n(.*?)```")
+            .matcher(Files.readString(Path.of("docs", "operate", "kubernetes.md"), UTF_8));
+    assertThat(block.find()).isTrue();
+    return block.group(1);
   }
 
   private static void check(Path file, String expected) throws IOException {

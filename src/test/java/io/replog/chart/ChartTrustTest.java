@@ -8,6 +8,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests how the chart mounts and uses Secrets for tokens, certificates and keys. */
 @Tag("slow")
@@ -122,7 +124,7 @@ class ChartTrustTest {
   }
 
   @Test
-  void byDefaultNodesAuthenticateEachOtherAndClientsUsePlainHttp() {
+  void byDefaultNodesAuthenticateEachOtherAndOtherPodsSendTokensOverPlainHttp() {
     List<Manifest> objects = Chart.objects(Map.of());
     Manifest secret = Chart.one(objects, "Secret", "replog-security");
     assertThat(secret.text("stringData.cluster-secret")).hasSizeGreaterThanOrEqualTo(32);
@@ -134,10 +136,56 @@ class ChartTrustTest {
                   .containsEntry("REPLOG_CLUSTER_SECRET_FILE", "/etc/replog/auth/cluster-secret")
                   .containsEntry("REPLOG_TLS_REQUIRED", "false")
                   .containsEntry("REPLOG_URL", "http://127.0.0.1:8080")
-                  .doesNotContainKeys("REPLOG_AUTH_TOKENS_FILE", "REPLOG_TOKEN_FILE");
+                  .containsEntry("REPLOG_AUTH_TOKENS_FILE", "/etc/replog/auth/tokens")
+                  .containsEntry("REPLOG_AUTH_OPEN_LOOPBACK", "true")
+                  .containsEntry("REPLOG_AUTH_KUBERNETES_SECRET", "replog-security")
+                  .containsEntry("REPLOG_TOKEN_FILE", "/etc/replog/auth/client-token");
               assertThat(pod.parts("containers").getFirst().has("livenessProbe.httpGet.scheme"))
                   .isFalse();
             });
+  }
+
+  @Test
+  void theDefaultTokensNeitherOpenTheNetworkPolicyNorAllowExposure() {
+    assertThat(Chart.text(Map.of())).doesNotContain("replog.io/tokens", "master-with-tokens");
+    assertThatThrownBy(() -> Chart.text(Map.of("service.type", "NodePort")))
+        .hasMessageContaining("Set security.enabled=true");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "security.podTokens, false",
+    "security.allowAnonymous, true",
+    "security.nodes, false"
+  })
+  void theseValuesNeedNoToken(String name, String value) {
+    assertThat(Chart.text(Map.of(name, value, "metrics.serviceMonitor.enabled", true)))
+        .doesNotContain("TOKENS_FILE", "TOKEN_FILE", "OPEN_LOOPBACK", "authorization:");
+  }
+
+  @Test
+  void tokensThatTheUserHasAskedForExemptNobody() {
+    for (Map<String, String> values :
+        List.of(
+            Map.of("security.enabled", "true"),
+            Map.of("auth.existingSecret", "mine"),
+            Map.of("extraEnv[0].name", "REPLOG_AUTH_TOKENS_FILE", "extraEnv[0].value", "/mine"))) {
+      assertThat(Chart.text(values)).contains("TOKENS_FILE").doesNotContain("OPEN_LOOPBACK");
+    }
+  }
+
+  @Test
+  void byDefaultPrometheusAndTheErasureGetATokenButNoAuthority() {
+    Manifest endpoint = scrapedEndpoint(Map.of("metrics.serviceMonitor.enabled", "true"));
+    assertThat(endpoint.text("authorization.credentials.key")).isEqualTo("metrics-token");
+    assertThat(endpoint.has("scheme")).isFalse();
+
+    var objects = Chart.objects(Map.of("compaction.enabled", true, "erase.schedule", "@daily"));
+    Manifest pod =
+        Chart.one(objects, "CronJob", "replog-erase").part("spec.jobTemplate.spec.template.spec");
+    assertThat(environment(pod))
+        .isEqualTo(Map.of("REPLOG_TOKEN_FILE", "/etc/replog/auth/client-token"));
+    assertThat(pod.text("volumes")).contains("key=client-token").doesNotContain("ca.crt");
   }
 
   @Test

@@ -151,6 +151,22 @@ class ChartUpgradeTest {
   }
 
   @Test
+  void theDefaultTokensComeWithEveryUpgradeThatReusesNoValuesAndCanBeTurnedOff()
+      throws IOException {
+    assertThat(withReusedValues(Chart.HOME.resolve("ci/default-values.yaml")).toString())
+        .doesNotContain("REPLOG_AUTH", "REPLOG_TOKEN_FILE");
+    Map<String, ?> off = Map.of("security.podTokens", false);
+    try (ClusterStub cluster = new ClusterStub(off)) {
+      assertThat(cluster.upgrade(Map.of()).toString()).contains("REPLOG_AUTH_TOKENS_FILE");
+    }
+    try (ClusterStub cluster = new ClusterStub(Map.of())) {
+      for (Map<String, ?> values : List.of(Map.of("secondaries.replicaCount", 3), off)) {
+        assertThatCode(() -> cluster.upgrade(values)).doesNotThrowAnyException();
+      }
+    }
+  }
+
+  @Test
   void anUpgradeDoesNotReturnToTheChartsSecretByOmission() throws IOException {
     try (ClusterStub cluster = new ClusterStub(Map.of("auth.existingSecret", "mine"))) {
       cluster.addSecret("replog-security");

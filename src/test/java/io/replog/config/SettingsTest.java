@@ -169,6 +169,7 @@ class SettingsTest {
           Map.entry("replog.kubernetes.exit-zero", "true"),
           Map.entry("replog.kubernetes.api", "http://a:1"),
           Map.entry("replog.auth.open-metrics", "true"),
+          Map.entry("replog.auth.open-loopback", "true"),
           Map.entry("replog.auth.allow-anonymous", "true"),
           Map.entry("replog.archive.read-only", "true"),
           Map.entry("replog.tls.required", "false"),
@@ -418,6 +419,12 @@ class SettingsTest {
   void signedTokensNeedATokensFile() {
     assertThatThrownBy(() -> master(Map.of("REPLOG_AUTH_JWT_SECRET_FILE", "secret")))
         .hasMessageStartingWith("REPLOG_AUTH_JWT_SECRET_FILE requires replog.auth.tokens-file");
+  }
+
+  @Test
+  void anOpenLoopbackNeedsATokensFile() {
+    assertThatThrownBy(() -> master(Map.of("REPLOG_AUTH_OPEN_LOOPBACK", "true")))
+        .hasMessageStartingWith("REPLOG_AUTH_OPEN_LOOPBACK requires replog.auth.tokens-file");
   }
 
   @Test

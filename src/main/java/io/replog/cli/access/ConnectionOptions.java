@@ -122,7 +122,9 @@ public final class ConnectionOptions {
     List<URI> plain = urls.stream().filter(one -> one.getScheme().equals("http")).toList();
     if (!plain.isEmpty()
         && (hasCaOption
-            || (credentials.get().token() != null && credentials.get().tls() != null))) {
+            || (credentials.get().token() != null
+                && credentials.get().tls() != null
+                && !isBesidePlainNode()))) {
       throw new InvalidSettingException(
           "a certificate authority is set, but %s is not encrypted; use --url https://%s, or unset the authority"
               .formatted(plain.getFirst(), plain.getFirst().getRawAuthority()));
@@ -135,6 +137,16 @@ public final class ConnectionOptions {
                 err.println(
                     "replog: %s is not encrypted, so others on the network can read the token; use https://%s"
                         .formatted(one, one.getRawAuthority())));
+  }
+
+  /**
+   * Returns whether the command has the environment of a node that serves plain HTTP, as in a pod
+   * of the chart. The authority then comes from the nodes' secret, and nobody has asked for TLS.
+   */
+  private static boolean isBesidePlainNode() {
+    Settings settings = Settings.of(NodeKind.MASTER, Map.of());
+    return settings.find(AccessProperty.CA_FILE).isEmpty()
+        && !settings.get(AccessProperty.TLS_REQUIRED);
   }
 
   private PrintWriter err() {

@@ -60,7 +60,7 @@ final class AccessFilter {
     Caller caller = ClientConnection.of(request).caller();
     Permission permission = route.permission();
     if (!allows(caller, route, request)) {
-      var denial = RequestAuthenticator.denial(caller, permission);
+      var denial = authenticator.denial(caller, permission);
       // do not read the rejected request's body, which may never end
       return Optional.of(
           request.getMethod().permitsRequestBody()

@@ -18,15 +18,29 @@ import org.jspecify.annotations.Nullable;
  * @param tls TLS context with which nodes authenticate each other
  * @param tlsRequired whether clients must use TLS too
  * @param openMetrics whether {@code /prometheus} is open to everybody
+ * @param openLoopback whether requests from 127.0.0.1 and ::1 need no token
+ * @param tokensSecret the Kubernetes Secret that a 401 names; null for none
  */
 public record AccessSettings(
     @Nullable Supplier<Tokens> tokens,
     @Nullable Supplier<SignedTokens> signed,
     MutualTls tls,
     boolean tlsRequired,
-    boolean openMetrics) {
+    boolean openMetrics,
+    boolean openLoopback,
+    @Nullable String tokensSecret) {
   /** Limits the spaces around a token, because a connection keeps its valid header in memory. */
   private static final int MAX_PADDING = 1100;
+
+  /** The settings of a node whose tokens exempt no address. */
+  public AccessSettings(
+      @Nullable Supplier<Tokens> tokens,
+      @Nullable Supplier<SignedTokens> signed,
+      MutualTls tls,
+      boolean tlsRequired,
+      boolean openMetrics) {
+    this(tokens, signed, tls, tlsRequired, openMetrics, false, null);
+  }
 
   /** The settings of a node that accepts no signed tokens. */
   public AccessSettings(

@@ -6,12 +6,14 @@ import io.micronaut.http.MutableHttpResponse;
 import io.netty.handler.codec.http.DefaultHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaders;
+import io.netty.util.NetUtil;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.route.Permission;
 import io.replog.http.route.Route;
+import io.replog.http.settings.AllowedHosts;
 import io.replog.trust.Caller;
 import io.replog.trust.ClientPolicy;
 import io.replog.trust.Role;
@@ -19,6 +21,7 @@ import io.replog.trust.Scope;
 import io.replog.trust.SignedTokens;
 import io.replog.trust.Tokens;
 import jakarta.inject.Singleton;
+import java.net.InetSocketAddress;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.time.Duration;
@@ -48,14 +51,14 @@ public final class RequestAuthenticator {
   /** Like {@link #ON_BEHALF_OF}, with the name of the client's token; empty for none. */
   public static final String TOKEN_NAME = "Replog-Tenant";
 
-  /**
-   * Follows the role in {@link #ON_BEHALF_OF} if the token has a prefix. A release without prefixes
-   * then knows no such role, and allows nothing.
-   */
+  /** Follows the role in {@link #ON_BEHALF_OF} if the token has a prefix. */
   private static final String STREAMS = " streams=";
 
-  /** No release knows this role. Without the header, the request would have a node's rights. */
+  /** This role has no rights. Without the header, the request would have a node's rights. */
   private static final String NO_ROLE = "none";
+
+  private static final Caller LOCAL_OPERATOR =
+      new Caller(false, null, Role.OPERATE.text(), null, new Scope.All());
 
   /** Anybody can send wrong credentials, and could otherwise fill the disk with warnings. */
   private static final Duration WARNING_INTERVAL = Duration.ofSeconds(10);
@@ -94,7 +97,13 @@ public final class RequestAuthenticator {
         return reject(connection, "the node's certificate is no longer valid");
       }
       String token = headers.get(TOKEN_NAME, "");
-      String[] role = headers.get(ON_BEHALF_OF, Caller.NODE_ROLE).split(STREAMS, 2);
+      // Only a node without tokens forwards a client's request without a role. While a rollout
+      // turns the chart's default on or off, such a node lets its clients do everything.
+      boolean isOfOpenNode = access.openLoopback() && headers.contains(TOKEN_NAME);
+      String[] role =
+          headers
+              .get(ON_BEHALF_OF, isOfOpenNode ? Role.OPERATE.text() : Caller.NODE_ROLE)
+              .split(STREAMS, 2);
       return access
           .tls()
           .clientPolicy()
@@ -115,7 +124,9 @@ public final class RequestAuthenticator {
       return new Caller(
           false, holder.name(), holder.role().text(), null, Scope.of(holder.streams()));
     } else if (given.isEmpty()) {
-      return Caller.ANONYMOUS;
+      return access.openLoopback() && isFromLoopback(headers, connection)
+          ? LOCAL_OPERATOR
+          : Caller.ANONYMOUS;
     } else if (given.size() > 1) {
       return reject(connection, "the request has more than one Authorization header");
     }
@@ -137,6 +148,19 @@ public final class RequestAuthenticator {
     } catch (SignedTokens.RejectedException e) {
       return reject(connection, String.valueOf(e.getMessage()));
     }
+  }
+
+  /**
+   * Returns whether a request comes as those of a port-forward do. The proxy of a service mesh may
+   * relay other pods' requests from the rest of 127/8, or with the name of a Service as the host.
+   */
+  private static boolean isFromLoopback(HttpHeaders headers, ClientConnection connection) {
+    List<String> hosts = headers.getAll(HttpHeaderNames.HOST);
+    return connection.channel().remoteAddress() instanceof InetSocketAddress from
+        && (NetUtil.LOCALHOST4.equals(from.getAddress())
+            || NetUtil.LOCALHOST6.equals(from.getAddress()))
+        && hosts.size() == 1
+        && AllowedHosts.isLocalhostOrLoopbackAddress(hosts.getFirst());
   }
 
   /** Returns whether a caller has a permission for a route that is not one of streams. */
@@ -202,7 +226,7 @@ public final class RequestAuthenticator {
    * not valid, and 403 if the role is too low or only nodes have the permission. The challenge
    * never names Basic, because a browser would then remember the token and send it for other pages.
    */
-  public static MutableHttpResponse<byte[]> denial(Caller caller, Permission permission) {
+  public MutableHttpResponse<byte[]> denial(Caller caller, Permission permission) {
     return hasCredentials(caller) || permission == Permission.NODE
         ? new Problem(Kind.FORBIDDEN, lacks(caller, permission))
             .with("needs", permission.text())
@@ -214,7 +238,7 @@ public final class RequestAuthenticator {
    * Like {@link #denial} for an append with {@code Producer-Id}, but always 401. To a producer, 403
    * means that its epoch is old, and the protocol's clients then try higher epochs without end.
    */
-  public static MutableHttpResponse<byte[]> producerDenial(Caller caller) {
+  public MutableHttpResponse<byte[]> producerDenial(Caller caller) {
     return hasCredentials(caller)
         ? challenge(lacks(caller, Permission.APPEND), Permission.APPEND, "insufficient_scope")
         : denial(caller, Permission.APPEND);
@@ -229,10 +253,17 @@ public final class RequestAuthenticator {
     return "permission required: " + permission.text() + (why == null ? "" : "; " + why);
   }
 
-  private static MutableHttpResponse<byte[]> challenge(
+  private MutableHttpResponse<byte[]> challenge(
       @Nullable String why, Permission permission, String error) {
+    String secret = access == null ? null : access.tokensSecret();
+    String where =
+        secret == null
+            ? ""
+            : "; the Kubernetes Secret %s has read-token, append-token and client-token"
+                .formatted(secret);
     return new Problem(
-            Kind.UNAUTHENTICATED, why == null ? "send a token: Authorization: Bearer TOKEN" : why)
+            Kind.UNAUTHENTICATED,
+            (why == null ? "send a token: Authorization: Bearer TOKEN" : why) + where)
         .with("needs", permission.text())
         .response()
         .header(

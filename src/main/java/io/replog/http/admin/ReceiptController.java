@@ -107,7 +107,7 @@ final class ReceiptController {
         // a receipt has the entry's text; before the segments, only messages get one
         if (!authenticator.allows(connection.caller(), Permission.RAW)
             && node.log().frameAt(sequence).filter(StreamEntry::isStreamFrame).isPresent()) {
-          yield RequestAuthenticator.denial(connection.caller(), Permission.RAW);
+          yield authenticator.denial(connection.caller(), Permission.RAW);
         }
         Receipt receipt = source.get().orElse(null);
         yield receipt == null

@@ -117,12 +117,12 @@ public final class AppendEndpoint {
         && request.headers().contains(StreamRequestReader.PRODUCER_ID)
         && !(authenticator.allowsOnStreams(caller, needed)
             && (caller.scope() instanceof Scope.All || caller.reaches(StreamPath.name(path))))) {
-      return Exchange.rejected(request, RequestAuthenticator.producerDenial(caller));
+      return Exchange.rejected(request, authenticator.producerDenial(caller));
     }
     if (!(isOfStream
         ? authenticator.allowsOnStreams(caller, needed)
         : authenticator.allows(caller, needed))) {
-      return Exchange.rejected(request, RequestAuthenticator.denial(caller, needed));
+      return Exchange.rejected(request, authenticator.denial(caller, needed));
     }
     var headers = new NettyHttpHeaders(request.headers(), ConversionService.SHARED);
     Refusal.Overloaded full = node.overloaded();
@@ -148,7 +148,7 @@ public final class AppendEndpoint {
             appends,
             (appended, isBatch) -> responseWithList(appended, isBatch, connection));
     if (write.isImport() && !authenticator.allows(caller, Permission.OPERATE)) {
-      return Exchange.rejected(request, RequestAuthenticator.denial(caller, Permission.OPERATE));
+      return Exchange.rejected(request, authenticator.denial(caller, Permission.OPERATE));
     }
     int limit = write.isImport() ? MAX_IMPORT_BYTES : route.maxBodyBytes();
     var body = bodies.collector(request, limit, write.isBinary());

@@ -96,6 +96,12 @@ public record AllowedHosts(
     return given == null ? port == -1 || port == 80 || port == 443 : given.equals(":" + port);
   }
 
+  /** Returns whether a {@code Host} is {@code localhost} itself, or a loopback address. */
+  public static boolean isLocalhostOrLoopbackAddress(String host) {
+    String name = name(host);
+    return AUTHORITY.matcher(host).matches() && isLoopback(name) && !name.endsWith("." + LOCALHOST);
+  }
+
   private static boolean isLoopback(String name) {
     InetAddress address = address(name);
     return name.equals(LOCALHOST)

@@ -160,13 +160,14 @@ default
 {{- if and .Values.secondaries.autoscaling.enabled (gt (int .Values.secondaries.autoscaling.minReplicas) (int .Values.secondaries.autoscaling.maxReplicas)) -}}
 {{- fail "secondaries.autoscaling.minReplicas: must not be above maxReplicas" -}}
 {{- end -}}
-{{- range $name := list "master" "secondaries" -}}
+{{- /* The lowest limits in Mi with which idle nodes have run: the kernel killed a master with 128Mi, and a secondary with 112Mi. */ -}}
+{{- range $name, $least := dict "master" 144 "secondaries" 128 -}}
 {{- $resources := (get $.Values $name).resources -}}
-{{- /* A secondary still starts with 100Mi, and warns. Kubernetes reads a limit of 0 as none. */ -}}
+{{- /* Kubernetes reads a limit of 0 as none. */ -}}
 {{- $given := dig "limits" "memory" "0" $resources | toString -}}
 {{- $givenBytes := include "replog.bytes" $given | int64 -}}
-{{- if and (gt $givenBytes 0) (le $givenBytes (mul 96 1048576)) -}}
-{{- fail (printf "%s.resources.limits.memory: no node starts with %s. Give it at least 256Mi; the default is 1Gi" $name $given) -}}
+{{- if and (gt $givenBytes 0) (lt $givenBytes (mul $least 1048576)) -}}
+{{- fail (printf "%s.resources.limits.memory: %s is too little, because even an idle node needs %dMi. Give it at least 256Mi; the default is 1Gi" $name $given $least) -}}
 {{- end -}}
 {{- $request := dig "requests" "memory" "0" $resources | toString -}}
 {{- $limit := dig "limits" "memory" $request $resources | toString -}}

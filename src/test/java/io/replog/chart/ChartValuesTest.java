@@ -49,9 +49,11 @@ class ChartValuesTest {
           writeConcern: {default: 4}                | writeConcern.default: 4 copies are more
           persistence: {size: much}                 | /persistence/size
           persistence: {size: 0Gi}                  | /persistence/size
-          master: {resources: {limits: {memory: 128Mi}}} | master.resources: requests.memory (256Mi) must not
-          master: {resources: {limits: {memory: 96Mi}}} | master.resources.limits.memory: no node starts with 96Mi
-          secondaries: {resources: {requests: {memory: 64M}, limits: {memory: 100M}}} | secondaries.resources.limits.memory: no node starts
+          master: {resources: {limits: {memory: 192Mi}}} | master.resources: requests.memory (256Mi) must not
+          master: {resources: {limits: {memory: 112Mi}}} | master.resources.limits.memory: 112Mi is too little
+          master: {resources: {limits: {memory: 143Mi}}} | master.resources.limits.memory: 143Mi is too little
+          secondaries: {resources: {limits: {memory: 128M}}} | secondaries.resources.limits.memory: 128M is too little
+          secondaries: {resources: {requests: {memory: 64M}, limits: {memory: 100M}}} | secondaries.resources.limits.memory: 100M is too little
           secondaries: {resources: {requests: {memory: 2G}}} | secondaries.resources: requests.memory (2G)
           persistence: {retention: {whenScaled: No}} | /persistence/retention/whenScaled
           service: {type: LoadBalancer}             | security.allowAnonymous
@@ -177,14 +179,14 @@ class ChartValuesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"100Mi", "128Mi"})
-  void aMemoryLimitThatOnlyCausesAWarningIsAccepted(String limit) throws IOException {
+  @CsvSource({"master, 144Mi", "secondaries, 128Mi"})
+  void aMemoryLimitThatOnlyCausesAWarningIsAccepted(String role, String limit) {
     assertThat(
             Chart.text(
                 Map.of(
-                    "secondaries.resources.requests.memory",
+                    role + ".resources.requests.memory",
                     "64Mi",
-                    "secondaries.resources.limits.memory",
+                    role + ".resources.limits.memory",
                     limit)))
         .contains("memory: " + limit);
   }

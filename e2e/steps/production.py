@@ -29,7 +29,9 @@ def released(cluster: Cluster, load: Load) -> None:
 
 def upgrade(cluster: Cluster, load: Load) -> str:
     """helm upgrade --reuse-values of every pod to this chart and image under load; log, stream and tokens hold"""
-    return replace_pods(cluster, load, load.image, "upgrade", str(CHART), "--reuse-values", *settings(image_values(load.image)))
+    # the placement of the step `released` would leave no machine for the pods that later steps add
+    values = {**image_values(load.image), "antiAffinity": "soft", "master.nodeSelector": "null"}
+    return replace_pods(cluster, load, load.image, "upgrade", str(CHART), "--reuse-values", *settings(values))
 
 
 def rollback(cluster: Cluster, load: Load) -> str:

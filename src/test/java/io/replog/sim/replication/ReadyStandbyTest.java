@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import ch.qos.logback.classic.Level;
 import io.replog.Records;
+import io.replog.config.CompactionMode;
 import io.replog.config.DeduplicationMode;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendOutcome.Appended;
@@ -136,7 +137,12 @@ class ReadyStandbyTest {
           @Override
           public NodeConfig configured(NodeConfig config, long incarnation) {
             var appends = Records.with(config.appends(), "deduplication", mode);
-            return Records.with(config, "appends", appends, "compacts", compacts);
+            return Records.with(
+                config,
+                "appends",
+                appends,
+                "compaction",
+                compacts ? CompactionMode.AT_ONCE : CompactionMode.OFF);
           }
         };
     cluster = SimCluster.of(shape, clock, 7, settings);

@@ -94,11 +94,11 @@ class ReplicatorsTest {
   }
 
   @Test
-  void threeOfSixSeatsAreAWriteQuorumButNoTakeoverQuorum() {
+  void besideAVacantSeatBothQuorumsNeedThreeOfSixSeats() {
     assertThat(replicators.isWriteQuorum(replicators::isReliable)).isFalse();
     assertThat(replicators.isWriteQuorum(replicators::canStoreEntries)).isTrue();
-    assertThat(replicators.isTakeoverQuorum(replicators::canStoreEntries)).isFalse();
-    assertThat(replicators.isTakeoverQuorum(replicators::isFollowing)).isTrue();
+    assertThat(replicators.isTakeoverQuorum(replicators::isReliable)).isFalse();
+    assertThat(replicators.isTakeoverQuorum(replicators::canStoreEntries)).isTrue();
   }
 
   private static Predicate<SecondaryReplicator> conditionNamed(String name) {

@@ -59,6 +59,7 @@ class CompactedUpgradeIT {
                 .setting("REPLOG_ARCHIVE_URL", archiveUrl)
                 .setting("REPLOG_ARCHIVE_INTERVAL", "200ms")
                 .setting("REPLOG_RETENTION_ABSENT_AFTER", "2s")
+                .setting("REPLOG_DEDUPLICATION_WINDOW_BYTES", "2MiB")
                 .setting("REPLOG_SEGMENT_SIZE", "1MiB"));
     kept = new LongLivedData(master());
     kept.growAndCompact(master());
@@ -72,7 +73,7 @@ class CompactedUpgradeIT {
       Processes.delete(cluster.secondary(0).data());
       start(cluster.otherMaster(leader), cluster.secondary(0));
       check();
-      kept.growAndCompact(master());
+      growAndCompact("all");
       forgetAndErase();
 
       stop(version, leader);
@@ -105,7 +106,7 @@ class CompactedUpgradeIT {
     NodeApi master = leader.api();
     released.process().kill();
     long missed = master.lastSequence() + 1;
-    kept.growAndCompact(master, "majority");
+    growAndCompact("majority");
     Wait.until(
         "the master trims what the secondary has missed",
         TO_ERASE,
@@ -124,6 +125,12 @@ class CompactedUpgradeIT {
     kept.awaitConfirmedReads(released.api());
     kept.assertServedBy(released.api());
     start(cluster.secondary(0));
+  }
+
+  /** Ordinary steps pass a key only once the new data has pushed it out of the window. */
+  private void growAndCompact(String writeConcern) {
+    sequencesOfKeys.clear();
+    kept.growAndCompact(master(), writeConcern);
   }
 
   private static void stop(Path nextVersion, TestNode... nodes) {
@@ -156,7 +163,7 @@ class CompactedUpgradeIT {
    * idempotency key into a kept file.
    */
   private void forgetAndErase() {
-    sequencesOfKeys.computeIfAbsent("k" + sequencesOfKeys.size(), this::appendWith);
+    sequencesOfKeys.computeIfAbsent("k" + erasure, this::appendWith);
     forgotten.advance(master());
     NodeApi standby = cluster.otherMaster(cluster.awaitActive()).api();
     erasure =
@@ -211,7 +218,8 @@ class CompactedUpgradeIT {
     erasure = master().get("/erase").expect(200).json().number("sequence");
     assertThat(release.run("status", url)).contains("Compaction: on", "Erased: ");
     Path export = Files.createDirectories(processes.newDirectory("export")).resolve("log");
-    release.run("export", "--file", export.toString(), url);
+    // the release cannot export entries of streams from a new node
+    assertThat(processes.run("export", "--file", export.toString(), url).exitCode()).isZero();
     assertThat(export).content().contains("<cut 3>").doesNotContain("<cut 2>");
   }
 

@@ -44,6 +44,7 @@ class StreamsUpgradeIT {
         release.start(
             TestCluster.with(processes)
                 .masters(2)
+                .setting("REPLOG_COMPACTION_ENABLED", "false")
                 .setting("REPLOG_ARCHIVE_URL", archive)
                 .setting("REPLOG_ARCHIVE_INTERVAL", "100ms")
                 .setting("REPLOG_SEGMENT_SIZE", "1MiB")

@@ -297,7 +297,8 @@ test("the one-file recipe calls only a certain failure Refused, and outlasts a c
   await assert.rejects(log.append(text, text), Refused);
 
   const cutting = await relay(t, async ({ forward }, count) => (count === 1 ? { ...(await forward()), chunksUpTo: 10 } : undefined));
-  assert.equal((await new Replog([cutting.url], TOKEN).follow().next()).value.sequence, 1);
+  const first = await fetch(`${NODE}/messages?show=messages&limit=1`, { headers: { authorization: `Bearer ${TOKEN}` } });
+  assert.equal((await new Replog([cutting.url], TOKEN).follow().next()).value.sequence, (await first.json()).sequences[0]);
 
   const impatient = new Replog([(await relay(t, () => "drop")).url, NODE], TOKEN, 0);
   await assert.rejects(impatient.append(text, text), (error) => !(error instanceof Refused));

@@ -49,6 +49,7 @@ class PythonClientIT {
                 "REPLOG_AUTH_TOKENS_FILE",
                 "" + Files.writeString(files.resolve("tokens"), "app operate " + TOKEN))
             .setting("REPLOG_TLS_REQUIRED", "false")
+            .setting("REPLOG_COMPACTION_ENABLED", "false") // so that the node refuses caps
             .make()
             .start();
     Path authority = Files.writeString(files.resolve("ca.pem"), SecurityFiles.authorityPem(secret));

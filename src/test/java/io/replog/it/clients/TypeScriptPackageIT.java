@@ -54,6 +54,7 @@ class TypeScriptPackageIT {
                 "REPLOG_AUTH_TOKENS_FILE",
                 "" + Files.writeString(files.resolve("tokens"), "app operate " + TOKEN))
             .setting("REPLOG_TLS_REQUIRED", "false")
+            .setting("REPLOG_COMPACTION_ENABLED", "false") // so that the node refuses caps
             .make()
             .master();
     node.start();

@@ -23,7 +23,8 @@ public final class ClusterHeader {
 
   /** Returns the cluster's id, or null until the node belongs to a cluster. */
   public @Nullable AsciiString value() {
-    if (value == null && node.cluster().clusterId() instanceof UUID id) {
+    UUID id = value == null ? node.cluster().clusterId() : null;
+    if (id != null) {
       value = AsciiString.of(id.toString());
     }
     return value;

@@ -53,7 +53,7 @@ public final class Retention {
     this.window = new RetentionWindow(context, lastWrite);
     this.planner = new Planner(context, replicators, oldestKey, tracker, imports, absences);
     this.segments = new SegmentTrimmer(context, planner, imports);
-    this.steps = new StepTrimmer(context, planner);
+    this.steps = new StepTrimmer(context);
     this.oldest = new OldestEntry(context);
   }
 

@@ -41,7 +41,7 @@ public final class StepTrimmer {
   private final MasterContext context;
   private final LocalLog localLog;
   private final ArchiveLifecycle archive;
-  private final Planner planner;
+
   private final ArrayDeque<Trim> trims = new ArrayDeque<>();
   private long boundary;
   private long messagesFrom;
@@ -49,11 +49,10 @@ public final class StepTrimmer {
   private long confirmedNanos;
   private boolean hasEnded;
 
-  StepTrimmer(MasterContext context, Planner planner) {
+  StepTrimmer(MasterContext context) {
     this.context = context;
     this.localLog = context.localLog();
     this.archive = context.history().archiveLifecycle();
-    this.planner = planner;
   }
 
   /** Applies the configured retention: the disks need no entry below this sequence. */

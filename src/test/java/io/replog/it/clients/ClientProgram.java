@@ -66,7 +66,10 @@ final class ClientProgram implements AutoCloseable {
         yield errorOf(call);
       }
       case "queue N" -> queue(step);
-      case "send N" -> queue(step) instanceof Json error ? error : call("flush", producer);
+      case "send N" -> {
+        Json error = queue(step);
+        yield error == null ? call("flush", producer) : error;
+      }
       case "append" -> call("append", name, "own");
       case "append all of an object" -> call("appendAll", name, Map.of("item", "book"));
       case "append all of a text" -> call("appendAll", name, "book");

@@ -252,14 +252,6 @@ class DashboardWorkersIT {
         .allMatch(text -> text.matches("(?s).*status of (" + statuses + ") .*"));
   }
 
-  private static void answer(Route route, int status, String json) {
-    route.fulfill(
-        new Route.FulfillOptions()
-            .setStatus(status)
-            .setContentType("application/json")
-            .setBody(json));
-  }
-
   private static void write(String name, String... appends) {
     String path = "/v1/stream/" + StreamName.toPath(name);
     master.put(path, "").expect(201);

@@ -86,7 +86,7 @@ class ManyForksTest {
     for (int seed = 0; seed < 150; seed++) {
       Random random = new Random(seed);
       ForkTable log = new ForkTable(1 << 16);
-      log.create("0", new Caps(seed % 2 * 6, seed % 3 * 15, 0));
+      log.create("0", new Caps(seed % 2 * 6L, seed % 3 * 15L, 0));
       for (int step = 0; step < 200; step++) {
         change(log, random);
       }
@@ -179,8 +179,11 @@ class ManyForksTest {
       HeapShares heap = HeapShares.OF_PROCESS;
       byte[] own = new byte[(int) (heap.heapBytes() / 4)];
       ForkTable log = new ForkTable(40 << 20);
-      round(Shape.valueOf(arguments[0]).build(log, _ -> log.table.memoryBytes() < heap.table()));
-      Reference.reachabilityFence(own);
+      try {
+        round(Shape.valueOf(arguments[0]).build(log, _ -> log.table.memoryBytes() < heap.table()));
+      } finally {
+        Reference.reachabilityFence(own);
+      }
     }
   }
 
@@ -188,8 +191,11 @@ class ManyForksTest {
   private static BitSet round(ForkTable log) {
     Liveness liveness = new Liveness(log.table.snapshot(), log);
     BitSet live = live(log, liveness, 1);
-    audit(log, live, 1);
-    Reference.reachabilityFence(liveness);
+    try {
+      audit(log, live, 1);
+    } finally {
+      Reference.reachabilityFence(liveness);
+    }
     return live;
   }
 

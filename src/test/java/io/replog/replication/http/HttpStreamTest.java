@@ -237,7 +237,7 @@ class HttpStreamTest {
   }
 
   private String responseToInvalidMessage(String features) throws IOException {
-    try (Socket socket = new Socket("127.0.0.1", server.port())) {
+    try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       String request =
           lines(
               "POST /below/replicate HTTP/1.1",

@@ -65,7 +65,7 @@ class OldDataIT {
       compact();
       // a further step would replace the files that the clients wait for
       cluster.master().process().stop();
-      cluster.master().process().removeVariable(SWITCH);
+      cluster.master().process().setVariable(SWITCH, "false");
       cluster.master().start();
       cluster.awaitWhole();
       takesCuts = false;

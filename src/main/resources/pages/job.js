@@ -80,7 +80,7 @@ function appendBlock() {
 }
 
 /** @param {Behind} stream */
-const mayBeGood = ({ error, failedAlone, state }) => error !== undefined && !failedAlone && state !== 'gone';
+const mayBeGood = ({ error, failedAlone, state, lag }) => (error !== undefined || lag > 1) && !failedAlone && state !== 'gone';
 
 /** @param {Behind} stream */
 function details(stream) {
@@ -97,7 +97,9 @@ function details(stream) {
     h('div', {}, error !== undefined && [h('h3', {}, 'Last error'), block('Last error', error || 'The worker gave no reason.', 'error')]),
     h('h3', {}, failedAlone ? 'The append that fails' : `The next append${mayBeGood(stream) ? ', which may be a good one' : ''}`),
     appendBlock(),
-    h('p', { class: 'hint' }, mayBeGood(stream) && 'A later append may have caused the error. The next attempt gets this one alone. ',
+    h('p', { class: 'hint' }, mayBeGood(stream) && (error === undefined
+      ? 'You can skip this append once it has failed alone. '
+      : 'A later append may have caused the error. The next attempt gets this one alone. '),
       link({ view: 'streams', prefix: name, stream: name }, {}, 'Show the stream')),
     h('div', { class: 'buttons' },
       h('button', { type: 'button', id: 'retry', disabled: isBusy || !hasFailed }, 'Retry now …'),

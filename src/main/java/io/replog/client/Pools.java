@@ -70,7 +70,7 @@ public final class Pools {
    * Moves the reader past the next append, or past all that are gone.
    *
    * @throws ProblemException with status 412 if the position is no longer {@code from}; 409 if it
-   *     is the end, or if a page has failed and the next append has not failed alone yet
+   *     is the end, or if the master cannot tell yet whether the next append is the one that fails
    * @throws LostAnswerException if the outcome is unknown; the same call skips nothing more
    */
   public Answer<Skipped> skip(String reader, String stream, String from) throws ClientException {

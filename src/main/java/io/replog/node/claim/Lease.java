@@ -74,11 +74,6 @@ final class Lease {
     return from < isolatedUntil;
   }
 
-  /** Returns whether a page has failed, and the next append may be a good one. */
-  boolean isCauseUnknown() {
-    return (failures > 0 || isIsolated()) && !hasFailedAlone;
-  }
-
   boolean isFailing() {
     return failures > 0 && state != State.FORGOTTEN;
   }

@@ -23,9 +23,10 @@ record LeaseActions(Node node, NodeLoop loop, Leases leases, ClaimLimits limits)
   private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
 
   private static final String CAUSE_UNKNOWN =
-      "the master cannot tell yet which append fails, so the next one may be good. It now hands out"
-          + " one append at a time: let the workers run until one has failed alone. To skip the"
-          + " next append anyway, add --force to the command, or \"force\":true to the body";
+      "the master cannot tell yet which append fails, so the next one may be good. After a failure"
+          + " it hands out one append at a time: let the workers run until one has failed alone. To"
+          + " skip the next append anyway, add --force to the command, or \"force\":true to the"
+          + " body";
 
   void run(String reader, String name, LeaseAction action, Consumer<Outcome> onOutcome) {
     switch (action) {
@@ -98,8 +99,7 @@ record LeaseActions(Node node, NodeLoop loop, Leases leases, ClaimLimits limits)
       onOutcome.accept(conflict("the reader is at the stream's end, and has nothing to skip"));
       return;
     }
-    Lease lease = leases.find(reader, row.name());
-    boolean mayBeGood = !skip.isForced() && lease != null && lease.isCauseUnknown();
+    boolean mayBeGood = !skip.isForced() && mayBeGood(leases.find(reader, row.name()), row, reader);
     var _ =
         skip.pages()
             .read(row.forReads(), position, true)
@@ -115,6 +115,16 @@ record LeaseActions(Node node, NodeLoop loop, Leases leases, ClaimLimits limits)
                             store(reader, row.name(), page.next(), skip, onOutcome);
                           }
                         }));
+  }
+
+  /**
+   * Without a known failure, such as after a takeover, any append that waits may be the bad one.
+   */
+  private static boolean mayBeGood(@Nullable Lease lease, StreamRow row, String reader) {
+    if (lease != null && (lease.isFailing() || lease.isIsolated())) {
+      return !lease.hasFailedAlone;
+    }
+    return Math.max(row.position(reader).n(), row.floor().n()) + 1 < row.end().n();
   }
 
   private void store(

@@ -101,7 +101,10 @@ class LeaseRouteTest {
   void aSkipIsRefusedWhileAGoodAppendMayBeNextUnlessItIsForced() {
     String book = streams.append("orders/7", "\"book\"");
     streams.append("orders/7", "\"fatal\"");
-    act("fail", claim(), "");
+    assertThat(at("skip", "-1").problem()).as("as after a takeover").isEqualTo("conflict");
+    Answer page = claim();
+    assertThat(at("skip", "-1").problem()).as("during the first lease").isEqualTo("conflict");
+    act("fail", page, "");
 
     Answer refused = at("skip", "-1");
     assertThat(refused.problem()).isEqualTo("conflict");
@@ -109,6 +112,13 @@ class LeaseRouteTest {
     first().containsEntry("from", "-1");
     assertThat(api.post(LEASE, "{\"action\":\"skip\",\"from\":\"-1\",\"force\":true}").json())
         .contains(entry("messages", List.of("book")), entry("next", book));
+  }
+
+  @Test
+  void theOnlyAppendThatWaitsIsSkippedWithoutAFailure() {
+    String end = streams.append("orders/7", "\"unwanted\"");
+
+    assertThat(at("skip", "-1").json()).containsEntry("next", end);
   }
 
   @Test

@@ -109,6 +109,11 @@ final class ClaimLeaseModel {
     return lease != null && lease.isReportedAsFailed && lease.job.to() > lease.job.from() + 1;
   }
 
+  /** Returns whether this master has given no page at the position to a worker. */
+  boolean hasLeasedNothing(SimNode master, Reading key) {
+    return !newest.containsKey(new Place(master.node(), master.activeEpoch(), key));
+  }
+
   /** The position has changed in a node's table, or the stream is deleted. */
   void moved(Node node, Reading key) {
     newest.keySet().removeIf(place -> place.master().equals(node) && place.key().equals(key));

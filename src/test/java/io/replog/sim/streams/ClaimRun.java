@@ -219,7 +219,10 @@ public final class ClaimRun {
         (row, position, isSingle) -> {
           Reading key = new Reading(reader, name, row.id());
           checks.handled(key, from, from.n() + 1);
-          mayBeGood.set(leases.hasFailedWithOthers(master, key));
+          boolean hasSeveral = Math.max(from.n(), row.floor().n()) + 1 < row.end().n();
+          mayBeGood.set(
+              leases.hasFailedWithOthers(master, key)
+                  || (hasSeveral && leases.hasLeasedNothing(master, key)));
           return new Page(master).read(row, position, isSingle);
         };
     if (master.up()) {

@@ -202,7 +202,9 @@ public final class Reconfiguration {
     }
     Configuration proposal = new Configuration(mastership.epoch(), committed.version() + 1, next);
     Membership joint = new Membership(committed, proposal);
-    if (joint.writeQuorum(seatPlanner::canAcknowledge) && isFounded.getAsBoolean()) {
+    if (joint.writeQuorum(seatPlanner::canAcknowledge)
+        && !context.secondLogGuard().holdsFirstConfiguration()
+        && isFounded.getAsBoolean()) {
       propose(proposal);
     }
   }

@@ -65,8 +65,13 @@ public final class SecondLogGuard {
         : ("this master has begun a new log, but these secondaries have the log of another cluster:"
                 + " %s. To continue that log, start the master with its earlier data directory, or"
                 + " with an empty one and --join. To keep the new log, start it with --new-cluster,"
-                + " or remove these secondaries")
+                + " or stop and remove these secondaries")
             .formatted(String.join(", ", foreign));
+  }
+
+  /** Returns whether the first configuration must wait, because it ends this guard for good. */
+  boolean holdsFirstConfiguration() {
+    return awaitsSecondaries() || refusal() != null;
   }
 
   /** Called when an operator removes a secondary. */

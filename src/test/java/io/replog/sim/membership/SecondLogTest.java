@@ -128,6 +128,25 @@ class SecondLogTest {
   }
 
   @Test
+  void anEmptySecondaryThatRegistersFirstDoesNotLiftTheRefusal() {
+    SimNode fresh = secondaries.getFirst();
+    fresh.kill();
+    fresh.loseDisk();
+    fresh.start();
+    cluster.withhold(secondaries.getLast());
+    master.start();
+    clock.run(Duration.ofMillis(1500));
+    cluster.addMember(secondaries.getLast());
+    clock.run(LONG);
+    assertRefused(append());
+
+    master.node().deregister("secondary-1", _ -> {});
+    clock.run(LONG);
+    assertAppended(1);
+    assertThat(fresh.node().log().lastSequence()).isOne();
+  }
+
+  @Test
   void aMasterAloneTakesItsEarlyAppendsInOrderAfterTwoSeconds() {
     secondaries.forEach(SimNode::kill);
     master.start();

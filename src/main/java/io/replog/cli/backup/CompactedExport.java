@@ -85,7 +85,7 @@ final class CompactedExport {
   }
 
   /** Writes the entries from a sequence on into an empty sink, and returns the last sequence. */
-  long run(long first, LogExport log) throws ClientException, IOException {
+  long run(long first, @Nullable Hash origin, LogExport log) throws ClientException, IOException {
     requireNoEarlierPacks(first);
     if (first < view.catalog.messagesFrom().sequence()) {
       err.printf(
@@ -103,7 +103,7 @@ final class CompactedExport {
       }
       long endOfKept = sink.position();
       long last = view.told.committedSequence();
-      sink.write(Boundary.after(hash, next, last).line());
+      sink.write(Boundary.after(hash, next, last, origin).line());
       try {
         log.run(next, last);
         return last;

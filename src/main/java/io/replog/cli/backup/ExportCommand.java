@@ -129,9 +129,7 @@ public final class ExportCommand extends ReplogCommand {
     try {
       err.println(continueFile(client, file, isNew, err));
     } catch (Overtaken overtaken) {
-      ExportedLines old = overtaken.existing;
-      var renewal =
-          new ExportRenewal(client, file, Objects.requireNonNull(old.last()), old.lastMessage());
+      var renewal = new ExportRenewal(client, file, overtaken.existing);
       err.println(renewal.run(sink -> export(client, null, overtaken.restartAt, sink)));
     }
   }
@@ -294,7 +292,10 @@ public final class ExportCommand extends ReplogCommand {
         }
         throw new Overtaken(existing, Math.min(existing.firstSequence(), compacted.start()));
       }
-      return compacted.run(wanted, (first, end) -> export(client, view, first, end, null, sink));
+      return compacted.run(
+          wanted,
+          ExportRenewal.originOf(view),
+          (first, end) -> export(client, view, first, end, null, sink));
     } catch (ProblemException e) {
       boolean isLost = isAcceptedGap(e);
       if (!isLost && !e.problem().name().equals("archive-unavailable")) {

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A line of an export that is no entry. The export of a compacted log has a {@link Version}, the
@@ -40,12 +41,15 @@ sealed interface ExportMark {
    *
    * @param logFrom the sequence of the next line
    * @param completeAt a file that ends before this entry may lack the state of a stream
+   * @param origin the hash before entry 1, which names the cluster; null if the line has none
    */
-  record Boundary(long logFrom, long completeAt, Hash hash) implements ExportMark {
-    static Boundary after(Hash lastKept, long logFrom, long completeAt) {
+  record Boundary(long logFrom, long completeAt, @Nullable Hash origin, Hash hash)
+      implements ExportMark {
+    static Boundary after(Hash lastKept, long logFrom, long completeAt, @Nullable Hash origin) {
       return new Boundary(
           logFrom,
           completeAt,
+          origin,
           new HashChain().next(lastKept, logFrom, completeAt, 0, null, new byte[0]));
     }
 
@@ -55,6 +59,7 @@ sealed interface ExportMark {
               + logFrom
               + ",\"completeAt\":"
               + completeAt
+              + (origin == null ? "" : ",\"origin\":\"" + origin + "\"")
               + ",\"hash\":\""
               + hash
               + "\"}\n")
@@ -85,6 +90,7 @@ sealed interface ExportMark {
               : new Boundary(
                   number(members, "logFrom"),
                   number(members, "completeAt"),
+                  members.containsKey("origin") ? Hash.parse(members.get("origin")) : null,
                   Hash.parse(members.getOrDefault("hash", ""))));
     } catch (IOException | IllegalArgumentException noMark) {
       return Optional.empty();

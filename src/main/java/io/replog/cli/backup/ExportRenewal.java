@@ -3,13 +3,17 @@ package io.replog.cli.backup;
 import static java.nio.file.StandardOpenOption.CREATE_NEW;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
+import static java.util.Objects.requireNonNull;
 
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.client.ClientException;
+import io.replog.client.ClusterView;
 import io.replog.client.ProblemException;
 import io.replog.client.Read;
 import io.replog.client.ReplogClient;
 import io.replog.core.Entry;
+import io.replog.core.Hash;
+import io.replog.core.HashChain;
 import io.replog.storage.disk.DurableFiles;
 import java.io.IOException;
 import java.nio.channels.Channels;
@@ -25,10 +29,13 @@ import org.jspecify.annotations.Nullable;
  * Replaces an export whose end compaction has passed, for {@link ExportCommand}. It writes and
  * checks a whole new export, and only then moves the old file aside. It never deletes the old file.
  *
- * @param last the last entry of the old file
- * @param lastMessage the last message in the old file's log, whose hash compaction keeps
+ * @param existing the old file, read to its end
  */
-record ExportRenewal(ReplogClient client, Path file, Entry last, @Nullable Entry lastMessage) {
+record ExportRenewal(ReplogClient client, Path file, ExportedLines existing) {
+  private static final String UNCHECKED =
+      "That file names no cluster, and the node no longer has its hashes, so it may be of another log%n"
+          .formatted();
+
   /** Writes a whole export, and returns its last sequence. */
   interface Export {
     long writeTo(ExportSink sink) throws ClientException, IOException;
@@ -36,10 +43,9 @@ record ExportRenewal(ReplogClient client, Path file, Entry last, @Nullable Entry
 
   /** Returns the report for the user. */
   String run(Export export) throws ClientException, IOException {
-    requireSameLog(last);
-    if (lastMessage != null) {
-      requireSameLog(lastMessage);
-    }
+    boolean isSameLog = hasSameOrigin();
+    isSameLog |= hasHashOf(last());
+    isSameLog |= hasHashOf(existing.lastMessage());
     requireLaterMessages();
     Path old = file.toRealPath();
     Path draft = old.resolveSibling("." + old.getFileName() + "." + UUID.randomUUID());
@@ -67,33 +73,53 @@ record ExportRenewal(ReplogClient client, Path file, Entry last, @Nullable Entry
     }
     DurableFiles.rename(draft, old);
     return ("Compaction has passed entry %d, with which %s ended. Moved that file to %s%n"
-            + "Exported the whole log up to entry %d to %2$s")
-        .formatted(last.sequence(), file, aside, end[0]);
+            + "%sExported the whole log up to entry %d to %2$s")
+        .formatted(last().sequence(), file, aside, isSameLog ? "" : UNCHECKED, end[0]);
   }
 
-  /** Compaction forgets the hashes of most stream entries, and then the node cannot tell. */
-  private void requireSameLog(Entry entry) throws ClientException {
+  /** Returns the hash before entry 1 of a node's log; null if the node has no cluster. */
+  static @Nullable Hash originOf(ClusterView view) {
+    return view.clusterId() == null ? null : HashChain.origin(UUID.fromString(view.clusterId()));
+  }
+
+  private Entry last() {
+    return requireNonNull(existing.last());
+  }
+
+  /** Returns false if the file does not name its cluster, and fails if it names another one. */
+  private boolean hasSameOrigin() throws ClientException {
+    Hash origin = existing.origin();
+    if (origin != null && !origin.equals(originOf(client.cluster()))) {
+      throw new CommandFailedException(file + " is the export of another cluster's log");
+    }
+    return origin != null;
+  }
+
+  /** Returns false if compaction has forgotten the entry's hash, and fails if the hash differs. */
+  private boolean hasHashOf(@Nullable Entry entry) throws ClientException {
     try {
-      if (!client.hashAt(entry.sequence()).equals(entry.hash().toString())) {
+      if (entry != null && !client.hashAt(entry.sequence()).equals(entry.hash().toString())) {
         throw ExportCommand.differentLog(file.toString(), entry);
       }
+      return entry != null;
     } catch (ProblemException e) {
       if (e.problem().status() != 410) {
         throw e;
       }
+      return false;
     }
   }
 
   private void requireLaterMessages() throws ClientException {
     try {
-      client.read(new Read(last.sequence() + 1, 1L, "majority"), _ -> {});
+      client.read(new Read(last().sequence() + 1, 1L, "majority"), _ -> {});
     } catch (ProblemException e) {
       if (e.problem().status() != 410) {
         throw e;
       }
       throw new CommandFailedException(
           "%s ends with entry %d, and a trim or retention has taken later entries; export to a new file"
-              .formatted(file, last.sequence()));
+              .formatted(file, last().sequence()));
     }
   }
 
@@ -106,13 +132,13 @@ record ExportRenewal(ReplogClient client, Path file, Entry last, @Nullable Entry
     if (lines.needsMore()
         || written == null
         || written.sequence() != end
-        || end < last.sequence()) {
+        || end < last().sequence()) {
       throw new CommandFailedException("the new export is incomplete; repeat the command");
     }
   }
 
   private Path unusedName(Path old) {
-    String name = old.getFileName() + ".until-" + last.sequence();
+    String name = old.getFileName() + ".until-" + last().sequence();
     Path aside = old.resolveSibling(name);
     for (int n = 2; Files.exists(aside, LinkOption.NOFOLLOW_LINKS); n++) {
       aside = old.resolveSibling(name + "-" + n);

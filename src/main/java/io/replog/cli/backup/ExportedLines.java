@@ -40,6 +40,7 @@ final class ExportedLines {
   private final HashChain chain = new HashChain();
   private @Nullable Entry last;
   private @Nullable Entry lastMessage;
+  private @Nullable Hash origin;
   private long rawBefore;
   private byte[] incompleteLine = {};
   private long completeBytes;
@@ -188,10 +189,12 @@ final class ExportedLines {
       case Boundary read -> {
         if (!isCompacted
             || boundary != null
-            || !read.equals(Boundary.after(lastHash(), read.logFrom(), read.completeAt()))) {
+            || !read.equals(
+                Boundary.after(lastHash(), read.logFrom(), read.completeAt(), read.origin()))) {
           throw invalid("the hash does not match this line and the kept entries before it");
         }
         boundary = read;
+        origin = read.origin();
       }
     }
   }
@@ -226,6 +229,9 @@ final class ExportedLines {
     if (before == null) {
       firstSequence = entry.sequence();
     }
+    if (beginsLog && entry.sequence() == 1) {
+      origin = hashBefore;
+    }
   }
 
   /** Returns the sequence of the first entry, 0 if none was read. */
@@ -241,6 +247,11 @@ final class ExportedLines {
   /** Returns the last message that was read after the kept entries, null if none was. */
   @Nullable Entry lastMessage() {
     return lastMessage;
+  }
+
+  /** Returns the hash before entry 1, which names the cluster; null if the file lacks it. */
+  @Nullable Hash origin() {
+    return origin;
   }
 
   /** Returns the number of bytes of all complete lines that were read. */

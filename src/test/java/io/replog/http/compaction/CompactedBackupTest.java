@@ -25,6 +25,7 @@ import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamSettings;
 import io.replog.core.stream.StreamTable;
 import io.replog.http.harness.Api;
+import io.replog.http.harness.FakeNode;
 import io.replog.node.api.CompactionApi;
 import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.KeptDirectory;
@@ -45,6 +46,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
+import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
@@ -118,6 +120,20 @@ class CompactedBackupTest {
           .satisfies(aside -> assertThat(aside).content().isEqualTo(before));
     }
     assertThat(export(0)).doesNotContain("Compaction has passed");
+  }
+
+  @Test
+  void anExportRefusesTheFileOfAnotherClusterAlthoughCompactionHasPassedItsEnd() throws Exception {
+    export(0);
+    String own = HashChain.origin(FakeNode.CLUSTER).toString();
+    String foreign =
+        Files.readString(file).replace(own, HashChain.origin(new UUID(1, 2)).toString());
+    Files.writeString(file, foreign);
+    load(1);
+    compact(false);
+
+    assertThat(export(1)).contains("another cluster");
+    assertThat(file).content().isEqualTo(foreign);
   }
 
   @Test

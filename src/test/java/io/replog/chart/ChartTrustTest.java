@@ -83,6 +83,8 @@ class ChartTrustTest {
             "  curl --cacert ca.pem --connect-to ::localhost:8080 "
                 + token
                 + "https://replog:8080/messages\n");
+    assertThat(Chart.notes(Map.of("tls.existingSecret", "replog-tls")))
+        .contains("::localhost:8080 -H 'Host: localhost' https://replog:8080/messages\n");
   }
 
   @Test

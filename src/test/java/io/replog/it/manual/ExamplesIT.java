@@ -25,6 +25,7 @@ import java.util.TreeMap;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
@@ -52,6 +53,9 @@ class ExamplesIT {
   /** The page's ports, and the ports that replace them in this test. */
   private final Map<Integer, Integer> ports = new TreeMap<>();
 
+  /** One run names all outdated examples. */
+  private final SoftAssertions softly = new SoftAssertions();
+
   private TestCluster cluster;
 
   @Test
@@ -69,6 +73,7 @@ class ExamplesIT {
       examples(block.group(2)).forEach(example -> completed.add(run(example)));
       undo(block.group(1));
     }
+    softly.assertAll();
     assertThat(completed).hasSizeGreaterThan(40);
     benchmark();
   }
@@ -161,10 +166,11 @@ class ExamplesIT {
     if (example.command().contains(" -i ")) {
       Head documented = Head.of(example.output());
       Head real = Head.of(output);
-      assertThat(real.status()).as(example.command()).isEqualTo(documented.status());
-      assertThat(real.headers()).as(example.command()).isEqualTo(documented.headers());
+      softly.assertThat(real.status()).as(example.command()).isEqualTo(documented.status());
+      softly.assertThat(real.headers()).as(example.command()).isEqualTo(documented.headers());
     }
-    assertThat(comparable(body(example, output)))
+    softly
+        .assertThat(comparable(body(example, output)))
         .as(example.command())
         .isEqualTo(comparable(body(example, example.output())));
     return example.command();

@@ -70,10 +70,10 @@ STEPS: dict[Step, list[Step]] = {
 PARTS: dict[str, list[Step]] = {
     "basic": [basic.install, basic.helm_test, basic.readme, basic.image, basic.rights, basic.policy, basic.acceptance,
               basic.master_claim, basic.scale, basic.intact, basic.strangers],
-    "production": [production.released, production.upgrade, production.rollback, production.production, production.active_pod,
-                   production.pause, production.rollout],
+    "production": [production.released, production.upgrade, production.production, production.active_pod, production.pause,
+                   production.rollout],
     "pods": [pods.tail, pods.master_pod, pods.secondary_pod, pods.lost_claim, pods.lost_majority, pods.rotate_secret, pods.api_down,
-             pods.chaos, pods.reinstall, basic.intact, pods.secure, pods.default_tokens],
+             pods.chaos, pods.reinstall, basic.intact, pods.secure, pods.default_tokens, production.rollback],
     "machines": [machines.rescue, machines.drain, machines.cut_link, machines.lost_node, machines.no_leader],
     "disks": [disks.compaction, disks.stalled_disk, disks.restore, disks.backfill],
     "recovery": [recovery.recover_secondary, recovery.copied],

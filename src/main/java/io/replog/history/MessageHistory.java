@@ -87,7 +87,8 @@ public final class MessageHistory {
 
   /**
    * Like {@link #read(long, Hash, boolean, long)}, for a reader that skips the entries of streams.
-   * What the kept files on the nodes lack is a hole for this reader, even if the packs have it.
+   * What the kept files on the nodes lack is a hole for this reader, even if the packs have it. So
+   * are the given-up entries after the last given-up message.
    */
   public Result<LogRead.Frames> readMessages(
       long sequence, @Nullable Hash hashBefore, boolean isCommitted, long upTo) {
@@ -106,6 +107,14 @@ public final class MessageHistory {
         next > sequence
             ? after(isChecked ? null : hashBefore, sequence, new Hole<>(sequence, next))
             : read(sequence, hashBefore, isCommitted, upTo);
+    if (result instanceof GivenUp && isChecked) {
+      ServedCatalog catalog = files.published();
+      return catalog != null
+              && catalog.lastGivenUpMessage().sequence() < sequence
+              && sequence < catalog.messagesFrom().sequence()
+          ? new Hole<>(sequence, Math.min(catalog.messagesFrom().sequence(), log.firstSequence()))
+          : result;
+    }
     boolean isUnchecked =
         result instanceof GivenUp || (result instanceof Hole<?> found && !found.mayPass());
     return isUnchecked
@@ -140,7 +149,8 @@ public final class MessageHistory {
     }
     return log.truncationOf(cursor).isEmpty()
         && next <= firstSequence()
-        && startOfMessages(next) instanceof Found;
+        && startOfMessages(next) instanceof Found
+        && !differsFromLastGivenUp(cursor);
   }
 
   /**
@@ -312,6 +322,16 @@ public final class MessageHistory {
 
   private static boolean isBefore(long millis, LogStart start) {
     return start.sequence() > 1 && millis <= start.timestampBefore();
+  }
+
+  private boolean differsFromLastGivenUp(Cursor cursor) {
+    if (cursor.sequence() == 0) {
+      Hash origin = whole.origin(); // no catalog has it
+      return origin != null && !cursor.isOf(origin);
+    }
+    ServedCatalog catalog = files.published();
+    Cursor last = catalog == null ? cursor : catalog.lastGivenUpMessage();
+    return last.sequence() == cursor.sequence() && last.hashPrefix() != 0 && !last.equals(cursor);
   }
 
   private Result<LogRead.Frames> readKept(long sequence, long wholeFrom) {

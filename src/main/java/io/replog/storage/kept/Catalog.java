@@ -1,5 +1,6 @@
 package io.replog.storage.kept;
 
+import io.replog.core.Cursor;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.core.LogStart;
@@ -17,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  *     earlier entries
  * @param boundary where the log continues
  * @param messagesFrom earlier messages have been given up, and so have earlier appends of streams
- *     that are trimmed with the log. It is never below {@code start}, nor inside a frame
+ *     that are trimmed with the log. It is never below {@code start}, nor inside a frame. A
+ *     negative epoch is none, but encodes the {@link #lastGivenUpMessage}
  * @param localFrom only the archive has the files that end before this sequence
  * @param elapsedMillis the {@link io.replog.core.ElapsedTime} from the start to the boundary
  * @param files in the order of their ranges, which may have gaps between them
@@ -119,6 +121,35 @@ public record Catalog(
       out.putLong(file.maxMillis()).putLong(file.elapsedMillis()).putLong(file.builtAt());
     }
     return out.array();
+  }
+
+  /**
+   * Returns a place as {@code messagesFrom}, with its {@link #lastGivenUpMessage}. No version reads
+   * the epoch of that place, and each one copies it. So the epoch's field takes a set bit, the
+   * number of raw entries after the message (31 bits), and the cursor's hash prefix.
+   */
+  public static LogStart givingUpBefore(LogStart place, Cursor lastMessage) {
+    long raw = Math.min(place.before() - lastMessage.sequence(), Integer.MAX_VALUE);
+    long prefix = raw == Integer.MAX_VALUE ? 0 : Integer.toUnsignedLong(lastMessage.hashPrefix());
+    return raw <= 0
+        ? place
+        : new LogStart(
+            place.sequence(),
+            place.hashBefore(),
+            Long.MIN_VALUE | (raw << 32) | prefix,
+            place.timestampBefore());
+  }
+
+  /**
+   * Returns a position after which no message has been given up, so only raw entries lie between it
+   * and {@code messagesFrom}. It is that of the last given-up message, or a later one if the master
+   * could not tell. Its hash prefix is 0 if that is not known.
+   */
+  public Cursor lastGivenUpMessage() {
+    long field = messagesFrom.epochBefore();
+    return field >= 0
+        ? Cursor.of(messagesFrom.before(), messagesFrom.hashBefore())
+        : new Cursor(messagesFrom.before() - ((field >>> 32) & Integer.MAX_VALUE), (int) field);
   }
 
   /** Returns whether an entry is in a file of this catalog unless it is dead. */

@@ -1,5 +1,6 @@
 package io.replog.storage.kept;
 
+import io.replog.core.Cursor;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.core.LogStart;
@@ -28,6 +29,10 @@ public final class ServedCatalog {
 
   public LogStart messagesFrom() {
     return catalog.messagesFrom();
+  }
+
+  public Cursor lastGivenUpMessage() {
+    return catalog.lastGivenUpMessage();
   }
 
   public long localFrom() {

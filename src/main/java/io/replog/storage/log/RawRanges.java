@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * compaction. A reader of messages passes such a range without a read, also after a trim has taken
  * it. {@link SegmentedLog} notes the frames that it appends, and readers note older ones.
  *
- * <p>The ranges are only in memory, and any of them may be forgotten. Thread-safe.
+ * <p>The ranges are only in memory, and any of them may be forgotten. With compaction, the catalog
+ * also has the range that a follower needs after a trim. Thread-safe.
  */
 public final class RawRanges {
   /** About 1 MB. At this number, the shorter ranges are forgotten. */

@@ -7,10 +7,14 @@ import io.replog.history.WholeLog;
 import io.replog.sim.harness.SimNode;
 import io.replog.sim.harness.Violation;
 import io.replog.storage.kept.KeptFileException;
+import io.replog.storage.kept.KeptLog;
+import io.replog.storage.kept.ServedCatalog;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Set;
 import java.util.TreeSet;
 
 /**
@@ -22,6 +26,7 @@ public final class FollowerInvariants {
 
   /**
    * A node remembers the ranges without a message after the last entry that it had at its start.
+   * Without compaction, it has only that memory of trimmed entries.
    */
   private record Start(long last, long generation) {}
 
@@ -32,9 +37,16 @@ public final class FollowerInvariants {
   private final List<MessageFollower> followers =
       List.of(new MessageFollower(1), new MessageFollower(1), new MessageFollower(1));
   private final long[] seen = new long[PERIODS.length];
+
+  /** The ends of the files that an active master has lacked, and so may have given up unread. */
+  private final Set<Long> lackedEnds = new HashSet<>();
+
   private long committed;
   private long rawBefore;
   private long rounds;
+
+  /** The start of the first catalog. An erasure moves the start of later ones back. */
+  private long compactedFrom = Long.MAX_VALUE;
 
   public FollowerInvariants(ForgettingChecks checks, boolean hasArchive) {
     this.checks = checks;
@@ -54,6 +66,16 @@ public final class FollowerInvariants {
     }
   }
 
+  public void afterTurnOfLeader(SimNode master) {
+    KeptLog kept = master.node().kept();
+    ServedCatalog catalog = kept.published();
+    if (catalog != null) {
+      catalog.files().stream()
+          .filter(file -> file.messages() > 0 && !kept.directory().has(file.name()))
+          .forEach(file -> lackedEnds.add(file.last()));
+    }
+  }
+
   /** Gives a page to each follower whose turn it is. It changes nothing in the run. */
   public void read(SimNode node) {
     // a read from a secondary or through the node's archive would take part in the run
@@ -64,6 +86,7 @@ public final class FollowerInvariants {
       return;
     }
     rounds++;
+    checkCatalog(node);
     node.read(
         () -> {
           try {
@@ -77,6 +100,28 @@ public final class FollowerInvariants {
             // the follower gets 503, and asks another node in its next turn
           }
         });
+  }
+
+  private void checkCatalog(SimNode node) {
+    ServedCatalog catalog = node.node().kept().published();
+    if (catalog == null) {
+      return;
+    }
+    compactedFrom =
+        compactedFrom == Long.MAX_VALUE
+            ? catalog.start()
+            : Math.max(compactedFrom, catalog.start());
+    Long hidden = messages.higher(catalog.lastGivenUpMessage().sequence());
+    if (hidden != null && hidden < catalog.messagesFrom().sequence()) {
+      throw new Violation("M1", node.id() + " takes the given-up message " + hidden + " for raw");
+    }
+  }
+
+  /** Returns whether no step has looked at a trimmed entry, so that it may have been a message. */
+  private boolean hasNoRecordOf(long sequence, SimNode node) {
+    ServedCatalog catalog = node.node().kept().published();
+    long last = catalog == null ? 0 : catalog.lastGivenUpMessage().sequence();
+    return sequence < compactedFrom || (sequence <= last && lackedEnds.contains(last));
   }
 
   private void readPage(int number, SimNode node, WholeLog whole) {
@@ -94,6 +139,7 @@ public final class FollowerInvariants {
       Start start = starts.get(node);
       boolean cannotTell =
           next < first
+              && hasNoRecordOf(next, node)
               && (next <= start.last() || node.node().log().generation() != start.generation());
       if (!cannotTell && (expected.isEmpty() || expected.getFirst() >= first)) {
         throw new Violation(

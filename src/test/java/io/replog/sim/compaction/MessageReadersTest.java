@@ -9,6 +9,7 @@ import io.replog.core.stream.StreamOutcome;
 import io.replog.history.EntryReader;
 import io.replog.history.LastMessages;
 import io.replog.history.LogTruncatedException;
+import io.replog.history.MessageHistory;
 import io.replog.history.Result;
 import io.replog.node.api.MasterApi;
 import io.replog.sim.harness.Scenario;
@@ -22,6 +23,8 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Readers of only the messages, which follow their cursors while a cluster compacts its log. */
 @Tag("slow")
@@ -145,6 +148,49 @@ class MessageReadersTest {
     compact();
     readWhenAvailable(client, run.active(), 9);
     assertThat(client.read).containsExactly("first", "second");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+  void nodesThatStartAfterTrimsKnowThatAFollowerHasMissedNothing(
+      boolean isInKeptFile, boolean hasEmptyMaster) throws IOException {
+    Client behind = new Client(run.active());
+    run.commit(run.active(), "first");
+    behind.readPage(run.active(), 9);
+    List<Client> clients =
+        run.cluster().nodes().stream().map(_ -> new Client(run.active())).toList();
+    run.commit(run.active(), "second");
+    clients.forEach(client -> client.readPage(run.active(), 9));
+    long second = clients.getFirst().follower.next() - 1;
+    if (isInKeptFile) {
+      compact();
+    }
+    for (int i = 0; i < 2; i++) {
+      for (int j = 0; j < 10; j++) {
+        churn();
+      }
+      trim();
+    }
+    run.commit(run.active(), "third");
+    run.converge();
+    for (SimNode node : run.cluster().nodes()) {
+      node.kill();
+      if (hasEmptyMaster && node == run.cluster().masters().getLast()) {
+        node.loseDisk();
+      }
+      node.start();
+      run.converge();
+    }
+
+    for (int i = 0; i < clients.size(); i++) {
+      SimNode node = run.cluster().nodes().get(i);
+      readWhenAvailable(clients.get(i), node, 9);
+      assertThat(clients.get(i).read).containsExactly("second", "third");
+      MessageHistory history = node.node().wholeLog().messages();
+      assertThat(history.start().sequence()).isGreaterThan(second + 1);
+      assertThat(history.missesNoMessageAfter(new Cursor(second, 0))).as("rolled back").isFalse();
+      assertThat(behind.follower.readPage(node, node.node().wholeLog(), 9)).isNull();
+    }
   }
 
   @Test

@@ -139,6 +139,7 @@ final class SwarmFeatures {
     if (node.activeEpoch() >= epoch) {
       epoch = node.activeEpoch();
       seats = node.state().membership().committed().seats();
+      followers.afterTurnOfLeader(node);
     }
     model.trimmedBefore = Math.max(model.trimmedBefore, node.askedTrim());
     while (checked < model.committed.size()) {

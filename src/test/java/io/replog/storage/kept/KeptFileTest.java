@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.replog.core.Cursor;
 import io.replog.core.DamagedFrameException;
 import io.replog.core.Entry;
 import io.replog.core.Frame;
@@ -161,6 +162,27 @@ class KeptFileTest {
         assertThat(refused).hasMessageMatching(".*(malformed|newer release)");
       }
     }
+  }
+
+  @Test
+  void aCatalogNamesTheLastGivenUpMessageOrALaterPosition() {
+    Hash hash = HashChain.ofContent(new byte[1]);
+    LogStart place = new LogStart(1L << 40, hash, 3, 4);
+    Cursor beforePlace = Cursor.of(place.before(), hash);
+    Cursor near = new Cursor(place.before() - 1, -2);
+    Cursor far = new Cursor(place.before() - Integer.MAX_VALUE + 1, 5);
+
+    for (Cursor message : List.of(beforePlace, near, far)) {
+      assertThat(lastGivenUp(Catalog.givingUpBefore(place, message))).isEqualTo(message);
+    }
+    assertThat(lastGivenUp(place)).isEqualTo(beforePlace);
+    assertThat(lastGivenUp(Catalog.givingUpBefore(place, new Cursor(7, 5))))
+        .isEqualTo(new Cursor(far.sequence() - 1, 0));
+  }
+
+  private static Cursor lastGivenUp(LogStart messagesFrom) {
+    byte[] bytes = new Catalog(1, messagesFrom, messagesFrom, 1, 0, List.of()).encode();
+    return Catalog.decode(HashChain.ofContent(bytes), bytes).lastGivenUpMessage();
   }
 
   @Test

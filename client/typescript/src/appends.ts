@@ -1,6 +1,6 @@
 // Appends to streams exactly once, and in the order of the calls.
 import type { Call, Cluster } from "./cluster.js";
-import { Continuity } from "./continuity.js";
+import { type Confirmation, Continuity, confirmationOf } from "./continuity.js";
 import { type StreamSettings, createStream, requireType, settingsOf } from "./creation.js";
 import { OutcomeUnknownError, ReplogError, StreamClosedError, hasStatus, isRefusal, named } from "./errors.js";
 import type { CallOptions } from "./options.js";
@@ -36,8 +36,7 @@ interface WatchedProducer {
   checkpoint(): () => void;
 }
 
-interface Stored {
-  offset: string;
+interface Stored extends Confirmation {
   isDuplicate: boolean;
 }
 
@@ -195,7 +194,7 @@ export class Appends {
       throw new OutcomeUnknownError(named(name, `the outcome is unknown: the stream has had this append's number before. ${causes}`), undefined, name);
     }
     if (!keyId) this.#producer.noteStored(name, numbers);
-    if (continuity) await continuity.afterAppend(numbers, stored.offset, call);
+    if (continuity) await continuity.afterAppend(numbers, stored, call);
     return stored;
   }
 
@@ -227,5 +226,5 @@ export class Appends {
 }
 
 function storedOf(answer: Answer): Stored {
-  return { offset: offsetOf(answer), isDuplicate: answer.status === 204 };
+  return { ...confirmationOf(answer), isDuplicate: answer.status === 204 };
 }

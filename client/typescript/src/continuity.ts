@@ -1,17 +1,28 @@
 // Keeps a producer from appending behind values that its stream has lost.
 import type { Call, Cluster } from "./cluster.js";
 import { GoneError, OutcomeUnknownError, ReplogError, isRefusal, named, textOf } from "./errors.js";
+import type { Answer } from "./outcomes.js";
 import { offsetOf, pathOf } from "./pages.js";
 import type { Numbers } from "./producer.js";
 
+/** What a node has answered to a stored append. */
+export interface Confirmation {
+  offset: string;
+  receipt: string | undefined;
+}
+
+export function confirmationOf(answer: Answer): Confirmation {
+  return { offset: offsetOf(answer), receipt: answer.headers.get("Replog-Receipt") ?? undefined };
+}
+
 /**
  * Checks each batch of a producer against its last one. Within an epoch, the numbers do that: a stream that has lost a batch refuses
- * the next number. With another id or epoch, only a read at the last offset tells, because an offset has a checksum of the stream and its data.
+ * the next number. With another id or epoch, a node checks the last batch's receipt. Without a receipt, that request is a read, which checks the offset.
  */
 export class Continuity {
   readonly #cluster: Cluster;
   readonly #name: string;
-  #last: (Numbers & { offset: string }) | undefined;
+  #last: (Numbers & Confirmation) | undefined;
   /** The stream remembers the producer, but not its last batch. */
   #isSetBack = false;
 
@@ -25,7 +36,7 @@ export class Continuity {
   }
 
   async beforeAppend(numbers: Numbers, call: Call): Promise<void> {
-    if (this.#last && !this.#continues(numbers)) await this.#require(this.#last.offset, call);
+    if (this.#last && !this.#continues(numbers)) await this.#require(this.#last, call);
   }
 
   /** Takes the number that the stream expects. Without one, the stream remembers only an earlier epoch. */
@@ -34,11 +45,11 @@ export class Continuity {
   }
 
   /** Every stream takes the number 0, also one that has lost the last batch since the first check. */
-  async afterAppend(numbers: Numbers, offset: string, call: Call): Promise<void> {
+  async afterAppend(numbers: Numbers, { offset, receipt }: Confirmation, call: Call): Promise<void> {
     const earlier = this.#last;
-    [this.#last, this.#isSetBack] = [{ ...numbers, offset }, false];
+    [this.#last, this.#isSetBack] = [{ ...numbers, offset, receipt }, false];
     try {
-      if (earlier && numbers.number === 0) await this.#require(earlier.offset, call);
+      if (earlier && numbers.number === 0) await this.#require(earlier, call);
     } catch (cause) {
       const text = named(this.#name, `the outcome is unknown: a batch is stored, but perhaps behind a gap: ${textOf(cause)}`);
       throw new OutcomeUnknownError(text, cause instanceof ReplogError ? cause.problem : undefined, this.#name, { cause });
@@ -49,9 +60,12 @@ export class Continuity {
     return this.#last?.id === id && this.#last.epoch === epoch;
   }
 
-  async #require(offset: string, { signal, turn }: Call): Promise<void> {
+  /** Keeps the receipt for the next check, which the node renews after a restore that has spared the batch. */
+  async #require(batch: Confirmation, { signal, turn }: Call): Promise<void> {
+    const query = { offset: batch.offset, "replog-receipt": batch.receipt };
     try {
-      await this.#cluster.send("GET", `/v1/stream/${pathOf(this.#name)}`, { query: { offset }, stream: this.#name, lane: "writes", turn, signal }, offsetOf);
+      const { receipt } = await this.#cluster.send("GET", `/v1/stream/${pathOf(this.#name)}`, { query, stream: this.#name, lane: "writes", turn, signal }, confirmationOf);
+      batch.receipt = receipt ?? batch.receipt;
     } catch (cause) {
       if (!isRefusal(cause, 410)) throw cause;
       // With resumeOffset, the stream is past the offset, and a cap, a cut or retention has taken that part.

@@ -532,6 +532,12 @@ paths:
           in: query
           description: The last value of Stream-Cursor, which makes each URL of a live read a new one
           schema: {type: string}
+        - name: replog-receipt
+          in: query
+          description: >-
+            The Replog-Receipt of a producer's append, whose Stream-Next-Offset is the offset. The node then sends no data.
+            It answers 204, unless the stream has lost that append. Caps, cuts and retention are no loss
+          schema: {type: string}
         - &ifNoneMatch {name: If-None-Match, in: header, description: The ETag of an earlier response, schema: {type: string}}
         - name: Last-Event-ID
           in: header
@@ -549,6 +555,7 @@ paths:
             Stream-Closed: {description: The stream will never have more data, schema: {type: string, enum: ["true"]}}
             Stream-Cursor: {description: For the parameter cursor of the next live read, schema: {type: string}}
             Replog-Skipped: {description: "From the offset -1, the number of earlier appends that are gone", schema: {type: integer, format: int64}}
+            Replog-Receipt: {description: "After the check of a receipt, the receipt for the next check", schema: {type: string}}
           content:
             "*/*":
               schema: {type: string, format: binary}
@@ -564,7 +571,7 @@ paths:
                 data:{"streamNextOffset":"0000000000000001-27e6437b","streamCursor":"3504000","upToDate":true}
                 id: 0000000000000001-27e6437b
         "204":
-          description: A long poll has ended without data, or a long poll or Last-Event-ID is at the end of a closed stream
+          description: A long poll has ended without data, or a long poll or Last-Event-ID is at the end of a closed stream, or a receipt holds
           headers: *position
         "304":
           description: The page has the ETag of If-None-Match
@@ -672,10 +679,13 @@ paths:
       responses:
         "200":
           description: A majority has the producer's new data on disk. Producer-Epoch and Producer-Seq name its last request
-          headers: *streamEnd
+          headers: &appended
+            Stream-Next-Offset: {description: The end of the stream, schema: {type: string}}
+            Stream-Closed: {schema: {type: string, const: "true"}}
+            Replog-Receipt: {description: "For a producer, the value for the parameter replog-receipt of a read", schema: {type: string}}
         "204":
           description: A majority has the append or the closure on disk. For a producer's data, it was a duplicate
-          headers: *streamEnd
+          headers: *appended
         "400": {$ref: "#/components/responses/InvalidRequest"}
         "403": {$ref: "#/components/responses/StreamForbidden"}
         "404": {$ref: "#/components/responses/NotFound"}

@@ -3,45 +3,50 @@
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 
+import httpx
+
 from ._errors import GoneError, OutcomeUnknownError, ReplogError, describe, named
 from ._producers import Producer
+
+_RECEIPT = "Replog-Receipt"
 
 
 @dataclass(frozen=True)
 class Batch:
-    """A stored batch: who has appended it with which number, and an offset at or after its end."""
+    """A stored batch: who has appended it with which number, an offset at or after its end, and its receipt."""
 
     producer: Producer
     offset: str
+    receipt: str | None
 
 
 class Continuity:
     """Checks one batch against the producer's last one.
 
     Within an epoch, the numbers do that: a stream that has lost a batch refuses the next number. With another id or
-    epoch, only a read at the last offset tells, because an offset has a checksum of the stream and its data.
+    epoch, a node checks the last batch's receipt. Without a receipt, that request is a read, which checks the offset.
     """
 
-    def __init__(self, name: str, last: Batch | None, read: Callable[[str], Awaitable[object]]) -> None:
+    def __init__(self, name: str, last: Batch | None, read: Callable[[Batch], Awaitable[httpx.Response]]) -> None:
         self.last = last
         self._name, self._read = name, read
         self._is_set_back = False  # the stream remembers the producer, but not its last batch
 
     async def before_append(self, producer: Producer) -> None:
         if self.last and not self._continues(producer):
-            await self._require(self.last.offset)
+            self.last = replace(self.last, receipt=await self._require(self.last))
 
     def note_refusal(self, producer: Producer, expected: str | None) -> None:
         """Takes the number that the stream expects. Without one, the stream remembers only an earlier epoch."""
         if self.last and self._continues(producer):
             self._is_set_back = expected is None or 0 < int(expected) <= self.last.producer.number
 
-    async def after_append(self, producer: Producer, offset: str) -> None:
+    async def after_append(self, producer: Producer, headers: httpx.Headers) -> None:
         """Every stream takes the number 0, also one that has lost the last batch since the first check."""
-        earlier, self.last = self.last, Batch(replace(producer), offset)
+        earlier, self.last = self.last, Batch(replace(producer), headers["Stream-Next-Offset"], headers.get(_RECEIPT))
         if earlier and producer.number == 0:
             try:
-                await self._require(earlier.offset)
+                await self._require(earlier)
             except Exception as error:  # also of the user's token function
                 text = f"the outcome is unknown: a batch is stored, but perhaps behind a gap: {describe(error)}"
                 problem = error.problem if isinstance(error, ReplogError) else None
@@ -51,11 +56,13 @@ class Continuity:
         last = self.last.producer if self.last else None
         return last is not None and (last.id, last.epoch) == (producer.id, producer.epoch)
 
-    async def _require(self, offset: str) -> None:
+    async def _require(self, batch: Batch) -> str | None:
+        """Returns the receipt for the next check, which the node renews after a restore that has spared the batch."""
         try:
-            await self._read(offset)
+            return (await self._read(batch)).headers.get(_RECEIPT) or batch.receipt
         except GoneError as error:
             # With resumeOffset, the stream is past the offset, and a cap, a cut or retention has taken that part.
             if self._is_set_back or "resumeOffset" not in error.problem:
                 text = f"the stream has lost confirmed appends of this producer: {error.problem.get('detail')}"
                 raise named(GoneError, text, self._name, error.problem) from error
+            return batch.receipt

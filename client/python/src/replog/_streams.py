@@ -152,8 +152,9 @@ async def append_batch(
     It takes no turn, because close_stream and delete wait for producers in theirs.
     """
 
-    def read_at(offset: str) -> Awaitable[str]:
-        return cluster.send(_request("GET", name, math.inf, query={"offset": offset}, limit=limit), _offset)
+    def read_at(batch: Batch) -> Awaitable[httpx.Response]:
+        query = {"offset": batch.offset, "replog-receipt": batch.receipt}
+        return cluster.send(_request("GET", name, math.inf, query=query, limit=limit), _with_offset)
 
     request = _request("POST", name, math.inf, body=content[0], is_write=True, limit=limit)
     request.headers, continuity = {"Content-Type": content[1]}, Continuity(name, last, read_at)
@@ -325,7 +326,7 @@ async def _send_once(
             )
             raise named(OutcomeUnknownError, text, name)
         if continuity:
-            await continuity.after_append(producer, _offset(response))
+            await continuity.after_append(producer, response.headers)
         return response
 
 

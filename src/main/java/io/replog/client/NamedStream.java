@@ -107,7 +107,15 @@ public final class NamedStream {
   }
 
   /** A response, with its whole body. */
-  private record Answer(StreamPage page, String cursor) {}
+  private record Answer(StreamPage page, String cursor, String receipt) {}
+
+  /**
+   * A producer's stored append.
+   *
+   * @param offset at or after the append's end
+   * @param receipt empty if the node has sent none
+   */
+  record Stored(String offset, String receipt) {}
 
   NamedStream(Retries retries, String name) {
     this.retries = retries;
@@ -342,13 +350,13 @@ public final class NamedStream {
   }
 
   /**
-   * Appends as a producer, and returns the offset after the data. Returns null if the stream has
-   * forgotten the producer, and certainly lacks the data.
+   * Appends as a producer. Returns null if the stream has forgotten the producer, and certainly
+   * lacks the data.
    *
-   * @param confirmed the offset after the producer's last append
+   * @param confirmed the producer's last append
    * @throws ProblemException with status 410 if the stream has lost confirmed appends
    */
-  @Nullable String produce(String contentType, byte[] data, String id, long seq, String confirmed)
+  @Nullable Stored produce(String contentType, byte[] data, String id, long seq, Stored confirmed)
       throws ClientException {
     String[] expected = {""};
     // a stream that has forgotten the producer refuses every number but 0
@@ -358,24 +366,24 @@ public final class NamedStream {
           node -> {
             HttpResponse<InputStream> head = postAs(node, id, seq, contentType, "", data);
             expected[0] = seq == 0 ? "" : header(head, "Producer-Expected-Seq");
-            String offset = answer(node, head).page.nextOffset();
+            Answer answer = answer(node, head);
             if (head.statusCode() == 204 && !call.isInDoubt()) {
               throw LostAnswerException.unknown(
                   "the stream has had this append's number before. Either a proxy has sent the"
                       + " request twice, or a copy of this process from the same snapshot has used"
                       + " the number");
             }
-            return offset;
+            return new Stored(answer.page.nextOffset(), answer.receipt);
           });
     } catch (ProblemException e) {
       if (expected[0].isEmpty()) {
         throw e;
       }
-      requireOffset(confirmed, expected[0].equals("0"));
+      requireAppend(confirmed, expected[0].equals("0"));
       return null;
     } catch (LostAnswerException e) {
       // the stream may have stored the data before it forgot the producer, but not if it ends there
-      if (!expected[0].equals("0") || !endsAt(confirmed, e)) {
+      if (!expected[0].equals("0") || !endsAt(confirmed.offset(), e)) {
         throw e;
       }
       return null;
@@ -388,14 +396,17 @@ public final class NamedStream {
   }
 
   /**
-   * Checks that no restore has taken what a producer has written.
+   * Checks that no deletion or restore has taken what a producer has written. A node checks the
+   * receipt, or without one the offset.
    *
    * @param isForgotten false if the stream remembers an earlier number of the producer
-   * @throws ProblemException with status 410 if the stream no longer has this offset
+   * @throws ProblemException with status 410 if the stream has lost this append
    */
-  void requireOffset(String confirmed, boolean isForgotten) throws ClientException {
+  void requireAppend(Stored confirmed, boolean isForgotten) throws ClientException {
+    String receipt =
+        confirmed.receipt.isEmpty() ? "" : "&replog-receipt=" + encode(confirmed.receipt);
     try {
-      pageAt(confirmed);
+      page("offset=" + encode(confirmed.offset) + receipt, null);
     } catch (ProblemException e) {
       Problem gone = e.problem();
       if (gone.status() != 410) {
@@ -612,7 +623,7 @@ public final class NamedStream {
     } else if (isOfStream) {
       seen.remove(name);
     }
-    return new Answer(page, header(head, "Stream-Cursor"));
+    return new Answer(page, header(head, "Stream-Cursor"), header(head, "Replog-Receipt"));
   }
 
   private static String header(HttpResponse<?> response, String header) {

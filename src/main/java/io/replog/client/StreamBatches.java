@@ -2,6 +2,7 @@ package io.replog.client;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import io.replog.client.NamedStream.Stored;
 import io.replog.json.JsonFactories;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -24,12 +25,14 @@ final class StreamBatches implements Producer.Target<byte[], String> {
 
   private static final Duration MAX_MARKED_PATIENCE = Duration.ofMinutes(5);
 
+  private static final Stored NOTHING = new Stored(NamedStream.BEGINNING, "");
+
   private final NamedStream stream;
   private final String contentType;
   private final boolean isJson;
   private String producerId = "";
   private long seq;
-  private String confirmed = NamedStream.BEGINNING;
+  private Stored confirmed = NOTHING;
 
   StreamBatches(NamedStream stream, String contentType) {
     this.stream = stream;
@@ -58,23 +61,23 @@ final class StreamBatches implements Producer.Target<byte[], String> {
   @Override
   public IntFunction<String> append(List<byte[]> items, String key) throws ClientException {
     byte[] body = join(items);
-    String offset = seq == 0 ? null : stream.produce(contentType, body, producerId, seq, confirmed);
-    String end = offset == null ? begin(body, key) : offset;
+    Stored next = seq == 0 ? null : stream.produce(contentType, body, producerId, seq, confirmed);
+    Stored end = next == null ? begin(body, key) : next;
     seq++;
     confirmed = end;
-    return index -> end;
+    return index -> end.offset();
   }
 
   /** Appends with a new id, because the stream does not know this producer, or has forgotten it. */
-  private String begin(byte[] body, String key) throws ClientException {
+  private Stored begin(byte[] body, String key) throws ClientException {
     producerId = stream.givesUpWithin(MAX_MARKED_PATIENCE) ? MARK + key.replace("-", "") : key;
     seq = 0;
-    String end =
+    Stored end =
         Objects.requireNonNull(stream.produce(contentType, body, producerId, seq, confirmed));
     try {
       // every stream takes the number 0, also one that has lost the last batch since the check
-      if (!confirmed.equals(NamedStream.BEGINNING)) {
-        stream.requireOffset(confirmed, true);
+      if (!confirmed.equals(NOTHING)) {
+        stream.requireAppend(confirmed, true);
       }
     } catch (ClientException e) {
       var failure =

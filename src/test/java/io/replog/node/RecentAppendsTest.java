@@ -50,7 +50,7 @@ class RecentAppendsTest {
     master.pass(Duration.ofMinutes(3));
 
     assertThat(write("s", FIRST))
-        .isEqualTo(new Appended(true, row().end(), false, FIRST.producer()));
+        .isEqualTo(new Appended(true, row().end(), false, FIRST.producer(), row().id()));
     assertThat(row().end().n()).isEqualTo(1 + StreamRow.MAX_PRODUCERS);
     assertThat(row().producers()).hasSize(StreamRow.MAX_PRODUCERS).endsWith(FIRST.producer());
     assertThat(isStored("s", produce("p", 7, 1, "second"))).isTrue();

@@ -112,8 +112,12 @@ public final class Links<E extends Exception> {
   private long lastTried;
 
   private Links(StreamRow row, Lookup<E> log) {
+    this(row, row.floor(), log);
+  }
+
+  private Links(StreamRow row, Floor floor, Lookup<E> log) {
     this.row = row;
-    this.floor = row.floor();
+    this.floor = floor;
     this.log = log;
   }
 
@@ -166,6 +170,23 @@ public final class Links<E extends Exception> {
       throws UnreadableStreamException, E {
     Loaded oldest = new Links<>(row, log).oldestFrom(1);
     return oldest != null && oldest.append().end().n() <= offset.n();
+  }
+
+  /**
+   * Checks the sum of an offset, also below the floor. Returns false if the log has dropped the
+   * entries for that check.
+   */
+  static <E extends Exception> boolean confirms(StreamRow row, Offset offset, Lookup<E> log)
+      throws UnreadableStreamException, E {
+    try {
+      var _ = new Links<>(row, Floor.NONE, log).after(offset);
+      return true;
+    } catch (UnreadableStreamException e) {
+      if (e.reason() != Reason.TRIMMED) {
+        throw e;
+      }
+      return false;
+    }
   }
 
   /** Returns the sequence of append {@code n}. */

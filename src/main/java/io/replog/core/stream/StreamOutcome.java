@@ -24,8 +24,10 @@ public sealed interface StreamOutcome {
    * @param isDuplicate true if an earlier request had done that, so that nothing was written
    * @param next the offset of the stream's end, also for a duplicate
    * @param producer the epoch and highest number of the request's producer, null if it has none
+   * @param streamId for the producer's {@link Receipt}
    */
-  record Appended(boolean isDuplicate, Offset next, boolean closed, @Nullable Producer producer)
+  record Appended(
+      boolean isDuplicate, Offset next, boolean closed, @Nullable Producer producer, int streamId)
       implements StreamOutcome {}
 
   record Deleted() implements StreamOutcome {}

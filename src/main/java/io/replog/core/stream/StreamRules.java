@@ -290,7 +290,7 @@ public record StreamRules(
           producer == null ? append.body().isEmpty() && isAtEnd : producer.equals(known);
       return new Answer(
           isRepeated
-              ? new Appended(true, row.end(), true, known)
+              ? new Appended(true, row.end(), true, known, row.id())
               : new StreamOutcome.Closed(row.end()));
     }
     String type = row.settings().contentType();
@@ -326,7 +326,7 @@ public record StreamRules(
     StreamRow after = change(frame, row, body, change);
     return new Write(
         frame,
-        new Appended(false, after.end(), after.closed(), producer),
+        new Appended(false, after.end(), after.closed(), producer, row.id()),
         growth(row, after, producer != null && known == null),
         digest);
   }
@@ -337,7 +337,7 @@ public record StreamRules(
    * repetition of that number for new. A full table must not refuse an append that it has.
    */
   private Decision repeat(StreamRow row, Producer producer, boolean isProducersLast) {
-    Appended duplicate = new Appended(true, row.end(), false, producer);
+    Appended duplicate = new Appended(true, row.end(), false, producer, row.id());
     if (!isProducersLast) {
       return new Answer(duplicate);
     }
@@ -418,7 +418,7 @@ public record StreamRules(
     }
     long expected = known == null ? 0 : known.seq() + 1;
     if (producer.seq() < expected) {
-      return new Appended(true, row.end(), false, known);
+      return new Appended(true, row.end(), false, known, row.id());
     }
     return producer.seq() == expected
         ? null

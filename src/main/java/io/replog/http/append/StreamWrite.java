@@ -6,6 +6,7 @@ import io.micronaut.http.MutableHttpResponse;
 import io.netty.handler.codec.http.HttpMethod;
 import io.replog.core.AppendOutcome;
 import io.replog.core.Refusal;
+import io.replog.core.stream.Receipt;
 import io.replog.core.stream.StreamBody;
 import io.replog.core.stream.StreamName;
 import io.replog.core.stream.StreamOutcome;
@@ -18,6 +19,7 @@ import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
+import io.replog.node.api.Node;
 import io.replog.node.read.Renewals;
 import io.replog.trust.Caller;
 import java.util.concurrent.CompletableFuture;
@@ -38,6 +40,7 @@ final class StreamWrite implements Write<StreamOutcome> {
   /** Null unless the request changes a position. */
   private final StreamPath.@Nullable Position position;
 
+  private final Node node;
   private final Caller caller;
   private final ReadExecutor readers;
   private final boolean isFork;
@@ -56,12 +59,14 @@ final class StreamWrite implements Write<StreamOutcome> {
    *     prefix
    */
   StreamWrite(
+      Node node,
       HttpMethod method,
       String path,
       HttpHeaders headers,
       Caller caller,
       ClientConnection connection,
       ReadExecutor readers) {
+    this.node = node;
     this.method = method;
     this.position = path.startsWith(StreamPath.READERS) ? StreamPath.position(path) : null;
     this.isCut = path.startsWith(StreamPath.STARTS);
@@ -99,8 +104,8 @@ final class StreamWrite implements Write<StreamOutcome> {
     return new Parsed<>(
         hasData ? 1 : 0,
         request.size(),
-        (node, onResult, via, onTaken) ->
-            node.streams().write(request, onResult, via, onTaken, readers),
+        (master, onResult, via, onTaken) ->
+            master.streams().write(request, onResult, via, onTaken, readers),
         () -> forwarded(headers, body));
   }
 
@@ -131,10 +136,16 @@ final class StreamWrite implements Write<StreamOutcome> {
           measurement.finish(Outcome.SATISFIED);
       default -> measurement.finish(Outcome.REFUSED);
     }
-    return CompletableFuture.completedFuture(
+    MutableHttpResponse<?> response =
         isOfProducer && outcome instanceof StreamOutcome.Disabled
             ? StreamResponses.disabledForProducer()
-            : StreamResponses.of(name, outcome, hasData, position != null));
+            : StreamResponses.of(name, outcome, hasData, position != null);
+    if (outcome instanceof StreamOutcome.Appended appended && appended.producer() != null) {
+      Receipt receipt =
+          new Receipt(appended.streamId(), node.cluster().history(), appended.producer());
+      response.header(Receipt.HEADER, receipt.toString());
+    }
+    return CompletableFuture.completedFuture(response);
   }
 
   /** The active master does not know the host by which a standby's client reaches the cluster. */

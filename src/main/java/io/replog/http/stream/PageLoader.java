@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.replog.core.stream.Links;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.Page;
+import io.replog.core.stream.Receipt;
 import io.replog.core.stream.StreamRow;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
@@ -86,6 +87,12 @@ final class PageLoader implements Cancellable {
   /** See {@link StreamPages#readShared}. */
   CompletableFuture<Page> loadShared(StreamRow row, Offset from) {
     return attempt(() -> pages.readShared(row, from, this::reserve), 0);
+  }
+
+  /** See {@link StreamPages#check}. */
+  CompletableFuture<Page> check(Receipt receipt, StreamRow row, Offset offset, int history) {
+    return attempt(
+        () -> pages.check(receipt, row, offset, history, this::reserve, () -> !isClosed), 0);
   }
 
   /** Returns the length of the pages since the last {@link #release}. */

@@ -6,6 +6,7 @@ import io.replog.core.stream.Offset;
 import io.replog.core.stream.Page;
 import io.replog.core.stream.ReadCache;
 import io.replog.core.stream.ReadCache.Request;
+import io.replog.core.stream.Receipt;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.UnreadableStreamException;
 import io.replog.history.EntryLookup;
@@ -91,6 +92,27 @@ public final class StreamPages {
     CompletableFuture<Page> result =
         reading.computeIfAbsent(start, _ -> walk(request, reserve, () -> true));
     return result.whenComplete((_, _) -> reading.remove(start, result));
+  }
+
+  /** Runs {@link Receipt#check}. Returns an empty page, or fails like a read. */
+  CompletableFuture<Page> check(
+      Receipt receipt,
+      StreamRow row,
+      Offset offset,
+      int history,
+      LongConsumer reserve,
+      BooleanSupplier isWanted) {
+    return log.walk(
+        Long.MAX_VALUE, // most checks need no entry
+        entries -> {
+          try {
+            receipt.check(row, offset, history, entries.reserving(reserve));
+            return Page.atEnd(row);
+          } catch (UnreadableStreamException e) {
+            throw new ProblemException(ReadProblems.unreadable(row, e));
+          }
+        },
+        isWanted);
   }
 
   private CompletableFuture<Page> walk(

@@ -6,6 +6,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.QueryStringDecoder;
+import io.replog.core.stream.Receipt;
 import io.replog.http.follow.EventSourceRetry;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.QueryParameters;
@@ -21,8 +22,16 @@ import org.jspecify.annotations.Nullable;
  * ignored.
  *
  * @param minCursor a cursor above the client's, or 0 if the time alone gives one
+ * @param receipt null unless the mode is {@link Mode#RECEIPT}
  */
-record StreamQuery(String name, Mode mode, Start start, long minCursor, HttpRequest head) {
+record StreamQuery(
+    String name,
+    Mode mode,
+    Start start,
+    long minCursor,
+    @Nullable Receipt receipt,
+    HttpRequest head) {
+  private static final String RECEIPT = "replog-receipt";
   private static final String LAST_EVENT_ID = "Last-Event-ID";
 
   // The protocol's cursor counts these intervals.
@@ -32,6 +41,8 @@ record StreamQuery(String name, Mode mode, Start start, long minCursor, HttpRequ
 
   enum Mode {
     METADATA,
+    /** A producer asks whether the stream has lost its append. */
+    RECEIPT,
     PAGE,
     LONG_POLL,
     EVENTS
@@ -41,7 +52,11 @@ record StreamQuery(String name, Mode mode, Start start, long minCursor, HttpRequ
     QueryStringDecoder target = new QueryStringDecoder(head.uri());
     String name = StreamPath.name(target.rawPath());
     if (head.method().equals(HttpMethod.HEAD)) {
-      return new StreamQuery(name, Mode.METADATA, Start.NOW, 0, head);
+      return new StreamQuery(name, Mode.METADATA, Start.NOW, 0, null, head);
+    }
+    String receipt = parameter(target, RECEIPT);
+    if (receipt != null) {
+      return ofReceipt(name, receipt, start(target, Mode.PAGE), head);
     }
     Mode mode =
         switch (parameter(target, "live")) {
@@ -55,7 +70,7 @@ record StreamQuery(String name, Mode mode, Start start, long minCursor, HttpRequ
         lastEventId.isEmpty()
             ? start(target, mode)
             : Start.parse("header " + LAST_EVENT_ID, lastEventId);
-    return new StreamQuery(name, mode, start, minCursor(parameter(target, "cursor")), head);
+    return new StreamQuery(name, mode, start, minCursor(parameter(target, "cursor")), null, head);
   }
 
   boolean isLive() {
@@ -108,6 +123,19 @@ record StreamQuery(String name, Mode mode, Start start, long minCursor, HttpRequ
           "a live read needs the parameter \"offset\": -1, now or a value of Stream-Next-Offset");
     }
     return offset == null ? Start.BEGINNING : Start.parse("parameter \"offset\"", offset);
+  }
+
+  private static StreamQuery ofReceipt(String name, String text, Start start, HttpRequest head) {
+    if (!(start instanceof Start.At) || start.equals(Start.BEGINNING)) {
+      throw ProblemException.invalid(
+          "a receipt needs the parameter \"offset\" with the Stream-Next-Offset of its append");
+    }
+    try {
+      return new StreamQuery(name, Mode.RECEIPT, start, 0, Receipt.parse(text), head);
+    } catch (IllegalArgumentException e) {
+      throw ProblemException.invalid(
+          "parameter \"" + RECEIPT + "\" must be a value of " + Receipt.HEADER);
+    }
   }
 
   private static @Nullable String parameter(QueryStringDecoder target, String name) {

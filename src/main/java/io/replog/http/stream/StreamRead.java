@@ -1,5 +1,7 @@
 package io.replog.http.stream;
 
+import static java.util.Objects.requireNonNull;
+
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
@@ -7,6 +9,7 @@ import io.micronaut.http.MediaType;
 import io.micronaut.http.MutableHttpResponse;
 import io.replog.core.stream.Links;
 import io.replog.core.stream.Offset;
+import io.replog.core.stream.Receipt;
 import io.replog.core.stream.StreamRow;
 import io.replog.http.follow.EventSourceRetry;
 import io.replog.http.follow.TailStreams;
@@ -49,7 +52,7 @@ final class StreamRead {
             reads,
             client,
             loader,
-            Map.of(query.name(), query.start()),
+            Map.of(query.name(), query.mode() == Mode.RECEIPT ? Start.NOW : query.start()),
             Links.PAGE_APPENDS,
             patience,
             query.isLive());
@@ -59,6 +62,7 @@ final class StreamRead {
     CompletableFuture<MutableHttpResponse<?>> response =
         switch (query.mode()) {
           case METADATA -> first(Goal.METADATA).thenApply(data -> metadata(data.row()));
+          case RECEIPT -> first(Goal.METADATA).thenCompose(data -> checkReceipt(data.row()));
           case PAGE -> first(Goal.PAGES).thenCompose(this::plain);
           case LONG_POLL -> first(Goal.NEWS).thenApply(this::longPoll);
           case EVENTS -> first(Goal.PAGES).thenApply(this::events);
@@ -102,6 +106,20 @@ final class StreamRead {
       response.header("Stream-Expires-At", Instant.ofEpochMilli(millis).toString());
     }
     return row.closed() ? response.header("Stream-Closed", "true") : response;
+  }
+
+  private CompletableFuture<MutableHttpResponse<?>> checkReceipt(StreamRow row) {
+    Receipt receipt = requireNonNull(query.receipt());
+    Offset offset = ((Start.At) query.start()).offset();
+    int history = reads.node().cluster().history();
+    return loader
+        .check(receipt, row, offset, history)
+        .thenApply(
+            _ ->
+                HttpResponse.noContent()
+                    .header(HttpHeaders.CACHE_CONTROL, "no-store")
+                    .header("Stream-Next-Offset", offset.toString())
+                    .header(Receipt.HEADER, receipt.renewed(history).toString()));
   }
 
   private CompletableFuture<MutableHttpResponse<?>> plain(Data first) {

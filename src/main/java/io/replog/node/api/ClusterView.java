@@ -6,6 +6,7 @@ import io.replog.core.Membership;
 import io.replog.core.NodeRole;
 import io.replog.core.NodeStatus;
 import io.replog.core.ReplicationState;
+import io.replog.core.stream.Receipt;
 import java.util.List;
 import java.util.Map;
 import java.util.UUID;
@@ -52,6 +53,11 @@ public record ClusterView(
     @Nullable Discovery discovery,
     @Nullable LossForecast lossForecast,
     List<Condition> conditions) {
+
+  /** Returns a number that changes with each restore or recovery, for a {@link Receipt}. */
+  public int history() {
+    return Receipt.historyOf(clusterId, epoch);
+  }
 
   /** Returns whether this node is the active master and accepts appends. */
   public boolean readWrite() {

@@ -60,7 +60,8 @@ class StreamRulesTest {
     send("s", produce("p", 0, 0, "a"));
     send("s", produce("p", 0, 1, "b"));
     assertThat(send("s", produce("p", 0, 0, "x")))
-        .isEqualTo(new Appended(true, end("s"), false, new Producer("p", 0, 1)));
+        .isEqualTo(
+            new Appended(true, end("s"), false, new Producer("p", 0, 1), rows.get("s").id()));
     assertThat(send("s", produce("p", 0, 3, "x"))).isEqualTo(new StreamOutcome.ProducerGap(2, 3));
     assertThat(send("s", produce("p", 1, 1, "x"))).isInstanceOf(Invalid.class);
     send("s", produce("p", 1, 0, "c"));
@@ -89,8 +90,10 @@ class StreamRulesTest {
     Append last = new Append(TEXT, body("b"), true, closer, null);
     send("s", last);
 
-    assertThat(send("s", last)).isEqualTo(new Appended(true, end("s"), true, closer));
-    assertThat(send("s", CLOSE)).isEqualTo(new Appended(true, end("s"), true, null));
+    assertThat(send("s", last))
+        .isEqualTo(new Appended(true, end("s"), true, closer, rows.get("s").id()));
+    assertThat(send("s", CLOSE))
+        .isEqualTo(new Appended(true, end("s"), true, null, rows.get("s").id()));
     assertThat(
             List.of(
                 append("x"),

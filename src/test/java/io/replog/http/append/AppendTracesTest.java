@@ -94,7 +94,7 @@ class AppendTracesTest {
   @Test
   void aWriteToAStreamHasASpanWithoutItsNameAlsoThroughAStandby() {
     ((RecordedStreams) api.node.streams())
-        .answer(new StreamOutcome.Appended(false, Offset.BEGINNING, false, null));
+        .answer(new StreamOutcome.Appended(false, Offset.BEGINNING, false, null, 7));
     try (Api standby = Api.start()) {
       standby.node.view = FakeNode.view(NodeRole.STANDBY, List.of());
       ((RecordedStreams) standby.node.streams())

@@ -3,6 +3,9 @@ package io.replog.http.compaction;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.core.stream.Caps;
+import io.replog.core.stream.Offset;
+import io.replog.core.stream.Producer;
+import io.replog.core.stream.Receipt;
 import io.replog.core.stream.StreamSettings;
 import io.replog.http.harness.Api;
 import io.replog.http.harness.ScriptedStreams;
@@ -76,6 +79,33 @@ class FloorsTest {
     var fromBeginning = api.later(api.request(STREAM + "?live=long-poll&offset=-1").build());
     streams.append("s", "next");
     assertThat(List.of(waiting.join().body(), fromBeginning.join().body())).containsOnly("next");
+  }
+
+  @Test
+  void aReceiptIsCheckedBelowACutAndYieldsNoData() {
+    streams.create("s", "text/plain");
+    String offset = streams.append("s", "own");
+    streams.append("s", "other");
+    streams.cutAtEnd("s");
+    streams.append("s", "later");
+    Receipt receipt = new Receipt(1, api.node.cluster().history() + 1, new Producer("p", 0, 0));
+    String check = STREAM + "?replog-receipt=" + receipt + "&offset=";
+
+    Api.Answer held = api.get(check + offset);
+    assertThat(held.status()).isEqualTo(204);
+    assertThat(held.header("Stream-Next-Offset")).isEqualTo(offset);
+    assertThat(held.header(Receipt.HEADER))
+        .isEqualTo("" + receipt.renewed(api.node.cluster().history()));
+    assertThat(api.get(check + new Offset(1, 0)).body())
+        .contains("\"status\":410", "other data")
+        .doesNotContain("resumeOffset");
+    for (String wrong : List.of("-1", "now")) {
+      assertThat(api.get(check + wrong).body()).contains("\"status\":400", "a receipt needs");
+    }
+    assertThat(api.get(STREAM + "?replog-receipt=7&offset=" + offset).body())
+        .contains("\"status\":400", "must be a value of Replog-Receipt");
+    streams.delete("s");
+    assertThat(api.get(check + offset).status()).isEqualTo(404);
   }
 
   @Test

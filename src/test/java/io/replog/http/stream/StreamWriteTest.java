@@ -12,6 +12,7 @@ import io.replog.core.Refusal;
 import io.replog.core.stream.Caps;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.Producer;
+import io.replog.core.stream.Receipt;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.http.access.AccessSettings;
@@ -72,7 +73,7 @@ class StreamWriteTest {
     var fresh = new RecordedStreams();
     of.node.streams = fresh;
     of.node.appends.clear();
-    fresh.answer(new StreamOutcome.Appended(false, END, false, null));
+    fresh.answer(new StreamOutcome.Appended(false, END, false, null, 7));
     return fresh;
   }
 
@@ -253,7 +254,7 @@ class StreamWriteTest {
       assertThat(streams.requests.getFirst().name()).isEqualTo("a b/é?");
 
       Producer producer = new Producer("p", 1, 2);
-      streams.answer(new StreamOutcome.Appended(true, END, false, producer));
+      streams.answer(new StreamOutcome.Appended(true, END, false, producer, 7));
       byte[] packed = OrdinaryBodiesTest.gzip(DATA);
       String[] append = {
         TYPE,
@@ -268,6 +269,8 @@ class StreamWriteTest {
         "z"
       };
       Answer duplicate = send(standby, "POST", PATH, packed, append);
+      assertThat(Receipt.parse(duplicate.header(Receipt.HEADER)))
+          .isEqualTo(new Receipt(7, api.node.cluster().history(), producer));
 
       assertThat(duplicate.status()).isEqualTo(204);
       assertThat(duplicate.header("Stream-Next-Offset")).isEqualTo(END.toString());

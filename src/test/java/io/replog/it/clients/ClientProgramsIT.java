@@ -77,7 +77,7 @@ class ClientProgramsIT {
       for (Json one : table.list("programs")) {
         if (!(one.has("isForPackages") && library.equals("java"))
             && !(one.has("hasClose") && library.equals("typescript"))
-            && !(one.has("needsName") && isReleased)) {
+            && !(one.has("needsCurrentNode") && isReleased)) {
           boolean ends = one.text("steps").endsWith("end program");
           PackageDriver driver = ends ? startDriver(library) : shared;
           runs.add(new Run(one.text("name"), driver, program -> play(one, program)));

@@ -44,7 +44,6 @@ final class SeededProgram {
   private @Nullable Model stream;
   private boolean hasProducer;
   private int sent;
-  private int lastOffset;
 
   /** The stream may not know the client's last number, so a lost response leaves a doubt. */
   private boolean mayBeForgotten;
@@ -113,9 +112,7 @@ final class SeededProgram {
     history.add("send " + value);
     Json error = program.take("send 1");
     boolean isInDoubt = losesResponse && mayBeForgotten;
-    if (error == null && isLost() && stream != null && stream.cut > lastOffset) {
-      confirmed.clear(); // nobody can check an offset whose place a cut has taken
-    }
+
     if (isLost()) {
       assertThat(error).as("the failure after %s", history).isNotNull();
       assertThat(requireNonNull(error).text("name"))
@@ -125,7 +122,7 @@ final class SeededProgram {
     } else if (error == null) {
       stream = requireNonNull(stream).with(value);
       confirmed.add(value);
-      lastOffset = stream.values.size();
+
       mayBeForgotten = false;
     } else {
       assertThat(isInDoubt && error.text("name").equals("OutcomeUnknownError"))

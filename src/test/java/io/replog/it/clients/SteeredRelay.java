@@ -102,7 +102,9 @@ final class SteeredRelay implements AutoCloseable {
         request
             .head()
             .replaceFirst(" HTTP/1.1\r", " HTTP/1.0\r")
-            .replaceFirst("(?i)\nproducer-id: *", "$0" + generation.get() + "-");
+            .replaceFirst("(?i)\nproducer-id: *", "$0" + generation.get() + "-")
+            // a receipt ends with the producer's id
+            .replaceFirst("replog-receipt=[^& ]*", generation.get() == 0 ? "$0" : "$0AAAA");
     try (Socket node = new Socket(listener.getInetAddress(), target)) {
       node.getOutputStream().write((head + request.body()).getBytes(ISO_8859_1));
       return new String(node.getInputStream().readAllBytes(), ISO_8859_1)

@@ -99,7 +99,7 @@ function cut(url: string, stream?: string): Failure {
 
 export function fromJson<T extends object>(data: Uint8Array | string): T {
   try {
-    const value = parseExactly(typeof data === "string" ? data : new TextDecoder().decode(data));
+    const value = (typeof data === "string" ? JSON.parse(data) : parseExactly(data)) as unknown;
     if (typeof value === "object" && value !== null) return value as T;
   } catch (cause) {
     throw new ReplogError("the response is not JSON", undefined, undefined, { cause });

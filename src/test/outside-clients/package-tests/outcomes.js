@@ -263,6 +263,16 @@ test("an integer that a number would change is a bigint, in each kind of page", 
   assert.deepEqual([followed, worked], [expected, expected]);
 });
 
+test("the shortest such integers are found at each position of a page", async () => {
+  const headers = { "Content-Type": "application/json", "Stream-Next-Offset": "1", "Stream-Up-To-Date": "true" };
+  for (const integer of [2n ** 53n + 1n, -(2n ** 53n) - 1n, 10n ** 16n + 1n]) {
+    for (let spaces = 0; spaces <= 32; spaces++) {
+      const client = connect({ fetch: async () => new Response(`[${" ".repeat(spaces)}${integer}]`, { headers }) });
+      assert.deepEqual((await client.read("a")).values, [integer]);
+    }
+  }
+});
+
 test("appendAll refuses one value in place of several", async () => {
   const name = await streamOf();
   for (const value of [{ item: "book" }, "ab", new Uint8Array(2), new Map([["a", 1]]), 7, (async function* () {})()]) await assert.rejects(direct.appendAll(name, value), /TypeError: .*use append/);

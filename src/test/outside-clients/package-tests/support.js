@@ -60,6 +60,16 @@ export async function unusedUrl() {
   return url;
 }
 
+/** Uses fetch on Bun, whose client in node:http can miss the end of a long response with chunks, and then waits for ever. */
+async function askNode(path, options, body) {
+  if (process.versions.bun) {
+    const answer = await fetch(NODE + path, { method: options.method, headers: options.headers, body: body.length > 0 ? body : undefined });
+    return { status: answer.status, headers: Object.fromEntries(answer.headers), body: Buffer.from(await answer.arrayBuffer()) };
+  }
+  const [answer] = await once(send(NODE + path, options).end(body), "response");
+  return { status: answer.statusCode, headers: answer.headers, body: await buffer(answer) };
+}
+
 /**
  * Starts a relay to the node. The rule gets each request, whose `forward` returns the node's answer. It returns an answer,
  * or nothing to pass the request on, or "drop" to end the connection. With `chunksUpTo`, an answer has chunks, closes the
@@ -72,10 +82,7 @@ export async function relay(t, rule = () => {}) {
     const { method, url, headers, socket } = incoming;
     try {
       const body = await buffer(incoming);
-      const forward = async (path = url) => {
-        const [answer] = await once(send(NODE + path, { method, headers: { ...headers, "accept-encoding": "identity" }, agent }).end(body), "response");
-        return { status: answer.statusCode, headers: answer.headers, body: await buffer(answer) };
-      };
+      const forward = (path = url) => askNode(path, { method, headers: { ...headers, "accept-encoding": "identity" }, agent }, body);
       const request = { method, url, headers, body: `${body}`, forward };
       requests.push(request);
       const answer = (await rule(request, requests.length)) ?? (await forward());

@@ -94,7 +94,7 @@ export class Client {
     } while (after !== undefined);
   }
 
-  /** Makes the stream forget everything before an offset. The cluster needs compaction. */
+  /** Makes the stream forget everything before an offset. */
   async cut(name: string, offset: string, options: CallOptions = {}): Promise<void> {
     const request = { headers: { "Content-Type": "text/plain" }, body: offset };
     await this.#appends.inTurn(name, signalOf("cut", options), (call) => this.#cluster.send("PUT", `/v1/starts/${pathOf(name)}`, { ...call, ...request }, requireNoContent));
@@ -159,7 +159,7 @@ export class Client {
     return sequence;
   }
 
-  /** Yields the log's entries from the sequence `start` to the end. The entries of streams are among them. */
+  /** Yields the log's messages from the sequence `start` to the end. */
   async *readMessages(
     start?: number,
     options: CallOptions & { concern?: "local" | "majority" | "linearizable" } = {},

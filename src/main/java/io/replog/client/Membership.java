@@ -1,7 +1,6 @@
 package io.replog.client;
 
 import java.net.URI;
-import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,18 +24,5 @@ final class Membership {
       name = cluster;
       namedAt = url;
     }
-  }
-
-  /**
-   * Forgets the name unless one of a call's URLs has told it, because that call could never find a
-   * new cluster otherwise. Returns whether it has.
-   */
-  synchronized boolean forgetUnlessNamedAt(List<URI> urls) {
-    if (namedAt == null || urls.contains(namedAt)) {
-      return false;
-    }
-    name = null;
-    namedAt = null;
-    return true;
   }
 }

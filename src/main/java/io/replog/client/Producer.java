@@ -13,6 +13,7 @@ import java.util.concurrent.locks.Condition;
 import java.util.concurrent.locks.Lock;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.IntFunction;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -105,6 +106,9 @@ public final class Producer<T, R> implements AutoCloseable {
     boolean endsWithin(Duration time) throws InterruptedException {
       lock.lock();
       try {
+        if (finished < wanted && hasCallbackExited()) {
+          return true;
+        }
         for (long nanos = TimeUnit.NANOSECONDS.convert(time); finished < wanted && nanos > 0; ) {
           nanos = changed.awaitNanos(nanos);
         }
@@ -123,7 +127,7 @@ public final class Producer<T, R> implements AutoCloseable {
           return isFailureThrown ? null : new IllegalStateException(text, failure);
         }
         // a callback runs when its batch is stored
-        long unconfirmed = isSender() ? queue.size() : wanted - finished;
+        long unconfirmed = isSender() || hasCallbackExited() ? queue.size() : wanted - finished;
         return unconfirmed <= 0
             ? null
             : new IllegalStateException(
@@ -270,6 +274,17 @@ public final class Producer<T, R> implements AutoCloseable {
 
   boolean isSender() {
     return Thread.currentThread().equals(sender);
+  }
+
+  /**
+   * Returns whether a callback has called {@code System.exit}, so that the sender never goes on.
+   */
+  private boolean hasCallbackExited() {
+    return Stream.of(sender.getStackTrace())
+        .anyMatch(
+            frame ->
+                frame.getClassName().equals("java.lang.Runtime")
+                    && frame.getMethodName().equals("exit"));
   }
 
   private void throwFailure() throws ClientException {

@@ -248,7 +248,7 @@ public final class ReplogClient implements AutoCloseable {
     return producer(Producer.Options.DEFAULT);
   }
 
-  /** Starts a producer of messages. Close it before this client. */
+  /** Starts a producer of messages. */
   public Producer<String, Appended> producer(Producer.Options options) {
     return Producer.start(
         this,
@@ -655,10 +655,6 @@ public final class ReplogClient implements AutoCloseable {
 
   OpenProducers producers() {
     return producers;
-  }
-
-  Membership membership() {
-    return membership;
   }
 
   SeenStreams seenStreams() {

@@ -181,12 +181,8 @@ final class Retries {
           if (e.isFinal()) {
             throw e;
           }
-          if (e instanceof ProblemException refused) {
+          if (e instanceof ProblemException) {
             client.onServed(node);
-            if (refused.problem().name().equals("other-cluster")
-                && client.membership().forgetUnlessNamedAt(urls)) {
-              continue;
-            }
           }
           if (kind == Kind.KEYED_WRITE && keySent == null && mayHaveSucceeded(e)) {
             keySent = began;

@@ -41,6 +41,25 @@ class NamedStreamTest {
   }
 
   @Test
+  void aCallWithFewerUrlsDoesNotLeadTheClientToAnotherCluster() throws ClientException {
+    try (StubNode own = new StubNode()) {
+      own.answers(204, TYPE, "", Map.of("Stream-Next-Offset", "9", "Replog-Cluster", "own"));
+      node.answers(503, PROBLEM, "{}");
+      client.stream("s", Failover.to(own.url())).append(TYPE, DATA);
+      node.answers(
+          421,
+          PROBLEM,
+          "{\"type\":\"urn:replog:problem:other-cluster\"}",
+          Map.of("Replog-Cluster", "other"));
+      node.answers(204, TYPE, "", END);
+
+      assertThatThrownBy(() -> stream.append(TYPE, DATA))
+          .matches(e -> ((ClientException) e).status() == 421);
+      assertThat(node.requests().getLast().header("Replog-cluster")).isEqualTo("own");
+    }
+  }
+
+  @Test
   void aRepetitionDoesNotCreateAStreamThatTheClientHasSeen() throws ClientException {
     AppendOptions options = AppendOptions.NONE.withKey("k").withCreate(true);
     node.answers(201, TYPE, "", END).answers(504, PROBLEM, "{}").answers(404, PROBLEM, "{}");

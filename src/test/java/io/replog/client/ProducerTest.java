@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import java.net.URI;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,6 +14,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
@@ -378,6 +380,44 @@ class ProducerTest {
         .hasMessageContaining("sequence 5, as after a restore; the next batch was not appended")
         .matches(e -> HoleCheck.isHole((ClientException) e));
     assertThat(node.requests()).filteredOn(request -> request.line().startsWith("POST")).hasSize(2);
+  }
+
+  /** A program whose callback ends it. */
+  static final class ExitInCallback {
+    public static void main(String[] args) throws Exception {
+      var producer = new ReplogClient(URI.create(args[0])).stream("s").producer("a/b");
+      var _ = producer.send(new byte[1]).thenRun(() -> System.exit(7));
+      System.out.println();
+      Thread.sleep(Long.MAX_VALUE);
+    }
+  }
+
+  @Test
+  void anExitInACallbackNeitherWaitsForItsOwnBatchNorCallsItLost() throws Exception {
+    CompletableFuture<Void> hasCallback = new CompletableFuture<>();
+    node.answersOnce(hasCallback, 503, PROBLEM, "{}");
+    node.answers(200, JSON, "{}", Map.of("Stream-Next-Offset", "1"));
+    String java = "" + Path.of(System.getProperty("java.home"), "bin", "java");
+    Process program =
+        new ProcessBuilder(
+                java,
+                "-cp",
+                System.getProperty("java.class.path"),
+                ExitInCallback.class.getName(),
+                "" + node.url())
+            .start();
+    try {
+      assertThat(program.getInputStream().read()).isNotNegative();
+      hasCallback.complete(null);
+
+      assertThat(program.waitFor(19, TimeUnit.SECONDS))
+          .as("ends before the 20 s of a flush")
+          .isTrue();
+      assertThat(program.exitValue()).isEqualTo(7);
+      assertThat(program.getErrorStream()).asString(ISO_8859_1).doesNotContain("replog:");
+    } finally {
+      program.destroyForcibly();
+    }
   }
 
   @Test

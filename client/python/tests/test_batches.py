@@ -283,6 +283,32 @@ class Blocks(Held):
         asyncio.run(run())
         self.assertEqual((self.values(), self.warnings), ([1, 2], []))
 
+    def test_the_end_of_the_event_loop_stores_what_its_last_tasks_send(self):
+        async def until_cancelled(producer):
+            try:
+                await asyncio.sleep(WAIT)
+            finally:
+                await producer.send("cancelled")
+
+        async def run(last, rounds):
+            tasks.append(asyncio.create_task(last(replog.AsyncClient(URL, token=TOKEN).producer(self.name))))
+            for _ in range(rounds):
+                await asyncio.sleep(0)
+
+        tasks = []
+        self.fill(self.name)
+        asyncio.run(run(until_cancelled, 1))
+        asyncio.run(run(lambda producer: producer.send("last round"), 0))
+        self.assertEqual((self.values(), self.warnings), (["cancelled", "last round"], []))
+
+    def test_a_block_that_fails_before_its_first_value_leaves_the_type_open(self):
+        client = self.client()
+        with suppress(KeyError), client.producer(self.name, create=True):
+            raise KeyError
+        with client.producer(self.name, create=True) as producer:
+            producer.send(b"a")
+        self.assertEqual(self.node.read(self.name).data, b"a")
+
     def test_a_token_function_closes_the_client_without_a_wait_for_its_own_sender(self):
         client = replog.Client(URL, token=lambda: client.close())
         client.producer(self.name).send(1)
@@ -339,6 +365,37 @@ class Programs(Held):
         source = HANDLER + "Handler.emit = lambda _, record: (producer.send(record.getMessage()), producer.flush())\n"
         self.assertEqual(self.run_program(relay.url, source + "logging.info('first')").returncode, 0)
         self.assertEqual(self.values()[0], "first")
+
+    def test_an_exit_gives_up_while_a_logging_handler_is_about_to_send(self):
+        source = """
+import logging, threading, time
+is_emitting = threading.Event()
+class Handler(logging.Handler):
+    def emit(self, record):
+        print(record.getMessage(), flush=True)
+        is_emitting.set()
+        try:
+            while True:  # with the handler's lock
+                producer.send(1)
+                time.sleep(0.01)
+        except replog.ReplogError:
+            pass
+logging.basicConfig(handlers=[Handler()])
+replog._exit._seconds_left = 0.2
+producer.send(0)
+threading.Thread(target=logging.warning, args=["a line"], daemon=True).start()
+is_emitting.wait()"""
+        self.assertIn("the program has ended", self.run_program(self.held_relay().url, source).stdout)
+
+    def test_a_thread_that_outlives_the_main_one_stores_its_values_without_a_sender(self):
+        source = """
+import os
+def work():
+    threading.main_thread().join()
+    producer.send(1)
+    os._exit(0)
+threading.Thread(target=work).start()"""
+        self.assert_stores([1], source, NO_THREADS_AT_EXIT)
 
     def test_hooks_before_and_after_the_librarys_need_no_flush(self):
         after = "import atexit\natexit.register(lambda: [producer.send(['x' * 100_000, n][n > 49]) for n in range(52)])"

@@ -1,12 +1,13 @@
 """The two producers, which join the values of many calls into few appends."""
 
 import asyncio
+import math
 import os
 import threading
 
 from . import _streams
 from ._buffers import Buffer
-from ._cluster import Cluster, TimeLimit, until
+from ._cluster import Cluster, TimeLimit, limit_after_cancellation, until
 from ._continuity import Batch
 from ._errors import ReplogError, named
 from ._json import Encoder, value_encoder
@@ -76,6 +77,8 @@ class _Producer:
         self._is_closed = True
         if isinstance(error, KeyboardInterrupt | asyncio.CancelledError):
             await self._buffer().settle(until(WAIT_AFTER_INTERRUPTION))
+        elif error:  # an empty stream could have another type than the values of the next attempt
+            await self._buffer().flush(until(None))
         else:
             await self._close(until(None))
 
@@ -91,6 +94,9 @@ class Producer(_Producer):
         part, buffer = self._encode(value), self._buffer()
         if not buffer.offer(part):
             finish(buffer.put(part, until(deadline)))
+        # If no sender could start, the exit has begun. It waits for this thread, which may run for any time.
+        if not buffer.has_sender and threading.current_thread() is not threading.main_thread():
+            finish(buffer.settle(until(deadline)))
 
     def flush(self, *, deadline: float | None = None) -> None:
         """Waits until all values so far are stored. The deadline ends only the wait, with an OutcomeUnknownError."""
@@ -123,8 +129,12 @@ class AsyncProducer(_Producer):
     async def send(self, value: object, *, deadline: float | None = None) -> None:
         """Like Producer.send. Concurrent calls keep the order in which they have begun."""
         part, buffer = self._encode(value), self._buffer()
+        had_sender = buffer.has_sender
         if not buffer.offer(part):
             await buffer.put(part, until(deadline))
+        elif not had_sender and _is_cancelling():
+            # At its end, asyncio.run waits for the tasks that it has cancelled, but not for a sender that they start.
+            await buffer.settle(min(until(deadline), until(WAIT_AFTER_INTERRUPTION)))
 
     async def flush(self, *, deadline: float | None = None) -> None:
         """Like Producer.flush."""
@@ -150,6 +160,21 @@ class AsyncProducer(_Producer):
             if task.cancelled():
                 buffer.give_up("the producer's task was cancelled, for example because its event loop has ended")
 
-        task = asyncio.create_task(buffer.run(), name="replog-producer")
+        async def run() -> None:
+            end = math.inf
+            try:
+                await asyncio.sleep(0)
+            except asyncio.CancelledError:  # see TimeLimit
+                end = limit_after_cancellation()
+            await buffer.run(end)
+
+        sender = run()
+        sender.send(None)  # a coroutine that has not begun could not catch its cancellation
+        task = asyncio.create_task(sender, name="replog-producer")
         task.add_done_callback(on_end)
         return task
+
+
+def _is_cancelling() -> bool:
+    cancelling = getattr(asyncio.current_task(), "cancelling", None)  # since Python 3.11
+    return bool(cancelling and cancelling())

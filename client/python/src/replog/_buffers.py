@@ -60,7 +60,7 @@ class Buffer:
         self._accepted = 0
         self._stored = 0
         self._sender: object = None  # a loop has only a weak reference to its task
-        self._has_sender = False
+        self.has_sender = False
         self._is_appending = False
         self._failure: ReplogError | None = None
         # The calls that wait for room, in their order. A flush has no value, and only waits for the calls before it.
@@ -75,7 +75,7 @@ class Buffer:
             if self._waiting or self._size >= _BUFFER_BYTES:
                 return False
             self._add(part)
-            if not self._has_sender:
+            if not self.has_sender:
                 self._start()
             return True
 
@@ -126,9 +126,13 @@ class Buffer:
         """Fails if there are unconfirmed values."""
         with self._lock:
             if self._is_appending:
-                self._fail(named(OutcomeUnknownError, f"the outcome is unknown: {why}", self.name))
+                failure = self._fail(named(OutcomeUnknownError, f"the outcome is unknown: {why}", self.name))
             elif self._stored < self._accepted:
-                self._fail(named(ClientClosedError if self._cluster.is_closed else ReplogError, why, self.name))
+                kind = ClientClosedError if self._cluster.is_closed else ReplogError
+                failure = self._fail(named(kind, why, self.name))
+            else:
+                return
+        _report(failure)
 
     def give_up_later(self, why: str) -> Callable[[], None]:
         """Returns a function that gives up unless the values so far are stored by then."""
@@ -148,7 +152,7 @@ class Buffer:
                     self._wake()
         except Exception as error:  # also of the user's token function
             _drop_frames(error)
-            self._fail(error)
+            _report(self._fail(error))
         finally:
             with suppress(ValueError):  # the garbage collector ends the task of a closed loop in another context
                 is_in_sender.reset(before)
@@ -168,8 +172,8 @@ class Buffer:
 
     async def _wait(self, alarm: Alarm, until: float) -> None:
         with self._lock:
-            must_send = bool(self._batches) and not self._has_sender
-            self._has_sender |= must_send
+            must_send = bool(self._batches) and not self.has_sender
+            self.has_sender |= must_send
         if must_send:
             await self.run(until)
         await alarm.wait(until)
@@ -186,12 +190,12 @@ class Buffer:
 
     def _start(self) -> None:
         try:
-            self._has_sender = True
+            self.has_sender = True
             flush_also_in_a_child()
             self._cluster.transport.watch(self, True)
             self._sender = self._start_sender(self)
             if self._sender is None:
-                self._has_sender = False
+                self.has_sender = False
         except BaseException as error:  # the process may have no threads left
             self._fail(error)
             raise
@@ -201,7 +205,7 @@ class Buffer:
             if self._batches:
                 self._is_appending = True
                 return self._batches.popleft()
-            self._has_sender = False
+            self.has_sender = False
             if not self._failure:
                 self._cluster.transport.watch(self, False)
             return None
@@ -222,10 +226,11 @@ class Buffer:
             if self._failure or self._stored >= wanted:
                 alarm.ring()
 
-    def _fail(self, cause: BaseException) -> None:
+    def _fail(self, cause: BaseException) -> ReplogError | None:
+        """Returns the producer's failure, unless it has failed before."""
         with self._lock:
             if self._failure:
-                return
+                return None
             problem = cause.problem if isinstance(cause, ReplogError) and cause.stream == self.name else {}
             is_lost = is_from_node(problem) and problem.get("status") in (404, 410)  # with the stream, or by a restore
             stored = 0 if is_lost else self._stored
@@ -239,7 +244,7 @@ class Buffer:
             self._failure, self._batches = failure, deque()
             for alarm in (*self._waiting, *self._flushes):
                 alarm.ring()
-        log.warning("%s", failure)
+        return failure
 
     def _seen(self, failure: ReplogError) -> ReplogError:
         self._cluster.transport.watch(self, False)
@@ -252,6 +257,12 @@ class Buffer:
 
     def _progress(self, stored: int) -> str:
         return f", and the first {stored} of {self._accepted} values are surely stored"
+
+
+def _report(failure: ReplogError | None) -> None:
+    """Call it without the buffer's lock. A logging handler that sends to the producer takes that lock under its own."""
+    if failure:
+        log.warning("%s", failure)
 
 
 def _drop_frames(error: BaseException | None) -> None:

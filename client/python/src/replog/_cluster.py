@@ -66,6 +66,13 @@ class TimeLimit:
     until: float = math.inf
 
 
+def limit_after_cancellation() -> float:
+    """Lets the present task go on after its cancellation, and returns the end of its time."""
+    if uncancel := getattr(asyncio.current_task(), "uncancel", None):  # since Python 3.11
+        uncancel()
+    return time.monotonic() + EXIT_SECONDS
+
+
 @dataclass
 class Request:
     """A request, and the rules for repeating it."""
@@ -199,9 +206,7 @@ class Cluster:
         except asyncio.CancelledError:
             if limit.until < math.inf:
                 raise
-        if uncancel := getattr(asyncio.current_task(), "uncancel", None):  # since Python 3.11
-            uncancel()
-        request.until = limit.until = time.monotonic() + EXIT_SECONDS
+        request.until = limit.until = limit_after_cancellation()
         request.is_in_doubt |= request.is_write
         return await self._repeat(request, parse)
 

@@ -202,7 +202,7 @@ async def list_streams(
 
 
 async def cut(cluster: Cluster, name: str, offset: str, *, deadline: float | None = None) -> None:
-    """Makes the stream forget everything before an offset. The cluster needs compaction."""
+    """Makes the stream forget everything before an offset."""
     path, headers = f"/v1/starts/{path_of(name)}", {"Content-Type": "text/plain"}
     request = Request("PUT", path, {}, headers, offset.encode(), name, is_write=True, until=until(deadline))
     async with _turn(cluster, name, request):

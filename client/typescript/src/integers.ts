@@ -29,20 +29,25 @@ export function parseExactly(data: Uint8Array): unknown {
   return root.value;
 }
 
-/** Finds each integer from 9e15 on, and some texts. It begins at every 16th byte only, which is several times as fast as a regular expression. */
+/** Finds each integer from 9e15 on, and some texts. It skips most bytes, and so is several times as fast as a regular expression. */
 function mayBeInexact(data: Uint8Array): boolean {
-  const isDigit = (at: number) => ((data[at] ?? 0) ^ ZERO) < 10;
-  for (let at = DIGITS; at < data.length; at += DIGITS) {
-    if (!isDigit(at)) continue;
-    let start = at;
-    while (start > at - DIGITS && isDigit(start - 1)) start--;
-    const last = start + DIGITS - (data[start] === NINE ? 1 : 0);
-    if (last >= data.length || !isDigit(last) || !BEFORE_INTEGER.has(data[start - 1] ?? 0)) continue;
-    let end = at;
-    while (end < last && isDigit(end)) end++;
-    if (end >= last) return true;
+  const view = new DataView(data.buffer, data.byteOffset, data.length);
+  // No such integer begins before `at`. One that begins in the next 13 bytes has digits in the four bytes from at + 12.
+  for (let at = 1; at + DIGITS < data.length; ) {
+    if ((view.getInt32(at + 12) & 0xf0f0f0f0) !== 0x30303030) {
+      at += 13;
+      continue;
+    }
+    let start = at + 12;
+    while (start > at && isDigit(view.getUint8(start - 1))) start--;
+    if (start === at && BEFORE_INTEGER.has(view.getUint8(at - 1)) && (view.getUint8(at) === NINE || isDigit(view.getUint8(at + DIGITS)))) return true;
+    at = start === at ? at + 13 : start;
   }
   return false;
+}
+
+function isDigit(byte: number): boolean {
+  return byte >= ZERO && byte <= NINE;
 }
 
 /** Like JSON.stringify, but writes a bigint as an integer. `check` gets each member, after its toJSON. */

@@ -7,13 +7,14 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Finds the streams of a snapshot that read a row's append: the row itself, its forks, and theirs.
- * The first question that concerns forks builds an index, in time n log n and with 20 bytes for
- * each fork. One thread at a time.
+ * The first question that concerns forks builds an index, in time n log n. It has 20 bytes for each
+ * change of the best heir, usually once for each fork. One thread at a time.
  *
  * <p>A fork's <i>author</i> is the ancestor that has written its last inherited append. So a row's
  * append is inherited by those forks with this author that begin at or after the append, and by
@@ -21,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class Heirs {
   private static final int MAX_CACHED = 10_000;
-  private static final int[] NONE = {};
 
   /**
    * A stream that reads the appends of itself or an ancestor above its floor.
@@ -66,11 +66,11 @@ final class Heirs {
 
   /**
    * Adds the forks that have inherited a row's own append {@code n}. It leaves out each stream that
-   * reads only what another one reads too.
+   * reads this append only if another one does too.
    */
   List<Heir> withForks(List<Heir> itself, int row, long n) {
     if (index == null) {
-      index = new Index();
+      index = new Sweep().run();
     }
     List<Heir> heirs = new ArrayList<>(itself);
     addAll(heirs, index.heirsOf(row, n), n);
@@ -80,10 +80,7 @@ final class Heirs {
   /** Adds those rows whose floor is below append {@code n}. */
   private void addAll(List<Heir> heirs, int[] numbers, long n) {
     for (int number : numbers) {
-      if (cache.size() == MAX_CACHED) {
-        cache.clear();
-      }
-      Heir heir = cache.computeIfAbsent(number, _ -> heirOf(number, rows.get(number)));
+      Heir heir = cached(number);
       if (heir.floor().n() < n && heirs.stream().noneMatch(old -> old.readsAllOf(heir))) {
         heirs.removeIf(heir::readsAllOf);
         heirs.add(heir);
@@ -91,38 +88,91 @@ final class Heirs {
     }
   }
 
+  private Heir cached(int number) {
+    if (cache.size() == MAX_CACHED) {
+      cache.clear();
+    }
+    return cache.computeIfAbsent(number, _ -> heirOf(number, rows.get(number)));
+  }
+
   private static Heir heirOf(int number, StreamRow row) {
     return new Heir(number, row.floor(), row.settings().trimmedWithLog());
   }
 
-  /** The forks by author and offset. A fork's <i>rank</i> is its position in {@link #offsets}. */
-  private final class Index {
-    /** The number of appends that each fork has inherited, in ascending order. */
-    private final long[] offsets;
+  /**
+   * The best heir of each append. Among the heirs whose floor in appends is below that append, the
+   * best has the lowest floor in bytes. Each author has two <i>lists</i> of such heirs: one of
+   * those that are trimmed with the log, and one of the others. An item of a list holds for the
+   * appends from its {@link #upTo} down to that of the next item.
+   */
+  private static final class Index {
+    /** The {@link #pair} of list and item; in ascending order once the index is complete. */
+    private long[] byList;
 
-    /** The {@link #pair} of author and rank for each fork, in ascending order. */
-    private final long[] byAuthor;
+    /** By item; it descends within each list. */
+    private long[] upTo;
 
-    /**
-     * By rank: the heirs of the fork's last inherited append, among the forks of that and higher
-     * ranks. A value from 0 on is the only such row, and any other is the complement of a position
-     * in {@link #groups}. A group arises only if no heir is the best in appends, bytes and
-     * retention.
-     */
-    private final int[] heirs;
+    /** By item: a row, or -1. */
+    private int[] heirs;
 
-    private final List<int[]> groups = new ArrayList<>(List.of(NONE));
+    private int size;
 
-    Index() {
-      int count = (int) rows.forks().count();
-      offsets = new long[count];
-      byAuthor = new long[count];
-      heirs = new int[count];
-      int[] forks = sortForks();
+    Index(int capacity) {
+      byList = new long[capacity];
+      upTo = new long[capacity];
+      heirs = new int[capacity];
+    }
+
+    void add(int list, long n, int heir) {
+      if (size > 0 && byList[size - 1] >> 32 == list && upTo[size - 1] == n) {
+        size--;
+      } else if (size == heirs.length) {
+        int capacity = size + size / 8 + 1;
+        byList = Arrays.copyOf(byList, capacity);
+        upTo = Arrays.copyOf(upTo, capacity);
+        heirs = Arrays.copyOf(heirs, capacity);
+      }
+      byList[size] = pair(list, size);
+      upTo[size] = n;
+      heirs[size++] = heir;
+    }
+
+    Index complete() {
+      Arrays.sort(byList, 0, size);
+      return this;
+    }
+
+    int[] heirsOf(int author, long n) {
+      return IntStream.of(bestOf(2 * author, n), bestOf(2 * author + 1, n))
+          .filter(row -> row >= 0)
+          .toArray();
+    }
+
+    private int bestOf(int list, long n) {
+      int end =
+          countWhile(
+              size,
+              i -> byList[i] >> 32 == list ? upTo[(int) byList[i]] >= n : byList[i] >> 32 < list);
+      return end > 0 && byList[end - 1] >> 32 == list ? heirs[(int) byList[end - 1]] : -1;
+    }
+  }
+
+  /**
+   * Visits the forks from the highest offset down, and keeps a heap of heirs for each list. An heir
+   * whose floor hides an append also hides all earlier ones, so it leaves the heaps only once. A
+   * fork's <i>rank</i> is its position in the order of the offsets.
+   */
+  private final class Sweep {
+    private final int[] forks = forksByOffset();
+    private final FloorHeaps heaps =
+        new FloorHeaps(forks.length, rank -> cached(forks[rank]).floor());
+    private final int[] heapOfList = new int[2 * rows.size()];
+    private final Index items = new Index(forks.length);
+
+    Index run() {
+      Arrays.fill(heapOfList, FloorHeaps.EMPTY);
       int[] skips = IntStream.range(0, rows.size()).toArray();
-      int[] ofAuthor = new int[rows.size()];
-      Arrays.fill(ofAuthor, ~0);
-      for (int rank = count - 1; rank >= 0; rank--) {
+      for (int rank = forks.length - 1; rank >= 0; rank--) {
         int fork = forks[rank];
         StreamRow row = rows.get(fork);
         int source = rows.numberOf(requireNonNull(row.settings().fork()).source());
@@ -130,52 +180,47 @@ final class Heirs {
         // its own author, which hides nothing, because it is only asked for later appends.
         int author = source < 0 ? fork : skip(skips, source);
         skips[fork] = author;
-        List<Heir> best = new ArrayList<>();
-        addAll(best, unpack(ofAuthor[author]), offsets[rank]);
-        addAll(best, row.gone() ? NONE : new int[] {fork}, offsets[rank]);
-        addAll(best, unpack(ofAuthor[fork]), offsets[rank]);
-        ofAuthor[author] = pack(best, ofAuthor[author], ofAuthor[fork]);
-        heirs[rank] = ofAuthor[author];
-        byAuthor[rank] = pair(author, rank);
-      }
-      Arrays.sort(byAuthor);
-    }
-
-    int[] heirsOf(int author, long n) {
-      int at = countBelow(byAuthor, pair(author, countBelow(offsets, n)));
-      boolean isInherited = at < byAuthor.length && byAuthor[at] >> 32 == author;
-      return isInherited ? unpack(heirs[(int) byAuthor[at]]) : NONE;
-    }
-
-    /** Fills {@link #offsets}, and returns the forks by rank. It borrows the other two arrays. */
-    private int[] sortForks() {
-      var forks = rows.forks().iterator();
-      Arrays.setAll(heirs, _ -> forks.nextInt());
-      Arrays.setAll(byAuthor, i -> inherited(rows.get(heirs[i])));
-      Arrays.setAll(offsets, i -> byAuthor[i]);
-      Arrays.sort(offsets);
-      Arrays.setAll(byAuthor, i -> pair(countBelow(offsets, byAuthor[i]), heirs[i]));
-      Arrays.sort(byAuthor);
-      return Arrays.stream(byAuthor).mapToInt(pair -> (int) pair).toArray();
-    }
-
-    /** Uses an earlier value again if it has the same rows. */
-    private int pack(List<Heir> best, int... earlier) {
-      int[] numbers = best.stream().mapToInt(Heir::row).sorted().toArray();
-      if (numbers.length < 2) {
-        return numbers.length == 0 ? ~0 : numbers[0];
-      }
-      for (int packed : earlier) {
-        if (Arrays.equals(unpack(packed), numbers)) {
-          return packed;
+        for (int kind = 0; kind < 2 && author != fork && inherited(row) > 0; kind++) {
+          int heirs = descend(2 * fork + kind, inherited(row));
+          heapOfList[2 * fork + kind] = FloorHeaps.EMPTY;
+          if (!row.gone() && row.settings().trimmedWithLog() == (kind == 1)) {
+            heirs = heaps.merge(heirs, heaps.of(rank));
+          }
+          int list = 2 * author + kind;
+          heirs = heaps.merge(descend(list, inherited(row)), heirs);
+          set(list, inherited(row), heaps.below(heirs, inherited(row)));
         }
       }
-      groups.add(numbers);
-      return ~(groups.size() - 1);
+      for (int list = 0; list < heapOfList.length; list++) {
+        var _ = descend(list, 1);
+      }
+      return items.complete();
     }
 
-    private int[] unpack(int packed) {
-      return packed >= 0 ? new int[] {packed} : groups.get(~packed);
+    /** Continues a list down to append {@code n}, and returns its heap. */
+    private int descend(int list, long n) {
+      for (long hidden; (hidden = heaps.hiddenAppends(heapOfList[list])) >= n; ) {
+        set(list, hidden, heaps.below(heapOfList[list], hidden));
+      }
+      return heapOfList[list];
+    }
+
+    private void set(int list, long upTo, int heap) {
+      if (heap != heapOfList[list]) {
+        heapOfList[list] = heap;
+        items.add(list, upTo, heap == FloorHeaps.EMPTY ? -1 : forks[heap]);
+      }
+    }
+
+    private int[] forksByOffset() {
+      int[] numbers = rows.forks().toArray();
+      long[] keys = Arrays.stream(numbers).mapToLong(fork -> inherited(rows.get(fork))).toArray();
+      long[] offsets = keys.clone();
+      Arrays.sort(offsets);
+      Arrays.setAll(
+          keys, i -> pair(countWhile(offsets.length, j -> offsets[j] < keys[i]), numbers[i]));
+      Arrays.sort(keys);
+      return Arrays.stream(keys).mapToInt(pair -> (int) pair).toArray();
     }
   }
 
@@ -197,12 +242,13 @@ final class Heirs {
     return (long) first << 32 | second;
   }
 
-  private static int countBelow(long[] sorted, long value) {
+  /** Returns the first index that fails a test, which no later index passes. */
+  private static int countWhile(int size, IntPredicate test) {
     int low = 0;
-    int high = sorted.length;
+    int high = size;
     while (low < high) {
       int middle = (low + high) >>> 1;
-      if (sorted[middle] < value) {
+      if (test.test(middle)) {
         low = middle + 1;
       } else {
         high = middle;

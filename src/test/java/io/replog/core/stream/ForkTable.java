@@ -15,15 +15,23 @@ import org.jspecify.annotations.Nullable;
 
 /** Builds a table of forks. Its log lies outside the heap, so that a test can fill a small heap. */
 public final class ForkTable implements Links.Lookup<RuntimeException> {
-  private static final Hash ANY = HashChain.origin(new UUID(0, 0));
+  public static final UUID CLUSTER = new UUID(0, 1);
 
   public final StreamTable table = new StreamTable(7);
   private final HashChain chain = new HashChain();
   private final ByteBuffer payloads;
   private final IntBuffer ends;
+  private final Consumer<Frame> frames;
+  private Hash lastHash = HashChain.origin(CLUSTER);
 
   /** Keeps up to this many bytes of appends. */
   public ForkTable(int logBytes) {
+    this(logBytes, _ -> {});
+  }
+
+  /** Also passes on each frame, for a log of the cluster {@link #CLUSTER}. */
+  public ForkTable(int logBytes, Consumer<Frame> frames) {
+    this.frames = frames;
     payloads = ByteBuffer.allocateDirect(logBytes);
     ends = ByteBuffer.allocateDirect(logBytes / 4).asIntBuffer().put(0);
   }
@@ -62,7 +70,11 @@ public final class ForkTable implements Links.Lookup<RuntimeException> {
 
   /** Hides the first {@code n} appends. */
   public void cut(String name, long n) {
-    write(frame -> frame.update(table.get(name), RowChange.cutAt(new Floor(n, 0), 0)));
+    cut(name, new Floor(n, 0));
+  }
+
+  public void cut(String name, Floor floor) {
+    write(frame -> frame.update(table.get(name), RowChange.cutAt(floor, 0)));
   }
 
   public void delete(String name) {
@@ -112,7 +124,9 @@ public final class ForkTable implements Links.Lookup<RuntimeException> {
 
   private void add(StreamFrame written) {
     Frame frame =
-        FrameCodec.encode(chain, ANY, last() + 1, 1, 0, StreamEntry.KEY, written.payloads());
+        FrameCodec.encode(chain, lastHash, last() + 1, 1, 0, StreamEntry.KEY, written.payloads());
+    lastHash = frame.last().hash();
+    frames.accept(frame);
     boolean isAppend = table.apply(frame).stream().anyMatch(effect -> effect.appended() != null);
     for (Entry entry : frame.entries()) {
       ends.put(payloads.put(isAppend ? entry.payload() : new byte[0]).position());

@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.replog.Allocations;
 import io.replog.config.HeapShares;
 import io.replog.core.stream.Caps;
+import io.replog.core.stream.Floor;
 import io.replog.core.stream.ForkTable;
 import io.replog.core.stream.Links;
 import io.replog.core.stream.Liveness;
@@ -45,6 +46,21 @@ class ManyForksTest {
       void grow(ForkTable log, int i) {
         log.append("0", 1);
         log.fork("" + i, "0");
+      }
+    },
+    /**
+     * The floors rise in appends and fall in bytes, so no fork reads all that another one reads.
+     */
+    OPPOSITE_FLOORS {
+      @Override
+      void grow(ForkTable log, int i) {
+        if (i == 1) {
+          log.append("0", 200_000);
+          log.append("0", 1);
+        }
+        log.append("0", 1);
+        log.fork("" + i, "0");
+        log.cut("" + i, new Floor(1 + i / 2, 200_000 - i));
       }
     },
     CHAIN_OF_CUT_STREAMS {
@@ -246,6 +262,7 @@ class ManyForksTest {
         }
       }
       case 5 -> log.cut(row.name(), random.nextLong(row.end().n() + 1));
+      case 6 -> log.cut(row.name(), new Floor(0, random.nextLong(row.tail().bytes() + 1)));
       default -> log.append(row.name(), 1 + random.nextInt(9));
     }
   }

@@ -21,6 +21,9 @@ public record HeapShares(long heapBytes) {
   /** The part of the heap that does not count for the number of followers. */
   private static final long WITHOUT_FOLLOWERS_BYTES = 128 << 20;
 
+  /** The part of the heap that does not count for the size of a kept file. */
+  private static final long WITHOUT_KEPT_FILE_BYTES = 48 << 20;
+
   // The heap's size also bounds the buffers outside the heap, so these figures cover both.
   private static final int STALLED_FOLLOWER_BYTES = 24 << 10;
   private static final int STALLED_TLS_FOLLOWER_BYTES = 60 << 10;
@@ -29,6 +32,11 @@ public record HeapShares(long heapBytes) {
   /** Returns the default limit of the table of streams. */
   public long table() {
     return heapBytes / 3;
+  }
+
+  /** Returns the limit of a kept file. A step of compaction takes up to four times that memory. */
+  public long keptFile() {
+    return Math.clamp((heapBytes - WITHOUT_KEPT_FILE_BYTES) / 20, 1 << 20, 16 << 20);
   }
 
   /** Returns how many event streams and polls the heap allows; may be negative. */

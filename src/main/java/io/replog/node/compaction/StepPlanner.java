@@ -1,5 +1,6 @@
 package io.replog.node.compaction;
 
+import io.replog.config.HeapShares;
 import io.replog.core.Hash;
 import io.replog.core.LogStart;
 import io.replog.storage.kept.Catalog;
@@ -52,7 +53,7 @@ final class StepPlanner {
 
   /** Returns the size at which a file is full. The master sorts a file in memory. */
   static int fileBytes(long segmentBytes) {
-    return Math.clamp(segmentBytes / 2, 1024, 16 << 20);
+    return Math.clamp(segmentBytes / 2, 1024, (int) HeapShares.OF_PROCESS.keptFile());
   }
 
   Plan plan() {

@@ -1,8 +1,10 @@
 package io.replog.node.stream;
 
+import static java.util.Objects.requireNonNull;
+
+import io.replog.core.stream.NumberedRows;
 import io.replog.core.stream.StreamRow;
-import java.util.LinkedHashMap;
-import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Corrects the rows that count too many forks, as deletions on a tight disk leave them. Such a
@@ -16,8 +18,11 @@ final class ForkCounts {
   private final StreamHeadroom headroom;
   private final OwnAppends own;
 
-  /** During the first scan: the forks that each source counts, less those that were found. */
-  private Map<String, Long> surplus = new LinkedHashMap<>();
+  /** The rows of the first scan; null after it. */
+  private @Nullable NumberedRows rows;
+
+  /** By row: the forks that it counts, less those that were found. */
+  private long[] surplus = {};
 
   ForkCounts(StreamOverlay overlay, StreamHeadroom headroom, OwnAppends own) {
     this.overlay = overlay;
@@ -25,7 +30,13 @@ final class ForkCounts {
     this.own = own;
   }
 
-  /** Takes a row of the table that this master has adopted. */
+  /** Takes the table that this master has adopted, before the first {@link #visit}. */
+  void begin(NumberedRows adopted) {
+    rows = adopted;
+    surplus = new long[adopted.size()];
+  }
+
+  /** Takes a row of that table. */
   void visit(StreamRow row) {
     count(row.name(), row.forks());
     if (row.settings().fork() != null) {
@@ -38,9 +49,13 @@ final class ForkCounts {
 
   /** Gives the overlay the true counts, after the last {@link #visit}. */
   void start() {
-    surplus.values().removeIf(count -> count < 0); // an import may lack the source
-    surplus.forEach(overlay::recount);
-    surplus = Map.of();
+    for (int row = 0; row < surplus.length; row++) {
+      if (surplus[row] > 0) {
+        overlay.recount(requireNonNull(rows).get(row).name(), surplus[row]);
+      }
+    }
+    rows = null;
+    surplus = new long[0];
   }
 
   /** Called at every heartbeat after the start. */
@@ -54,8 +69,9 @@ final class ForkCounts {
   }
 
   private void count(String name, long more) {
-    if (more != 0 && surplus.merge(name, more, Long::sum) == 0) {
-      surplus.remove(name);
+    int row = more == 0 ? -1 : requireNonNull(rows).numberOf(name);
+    if (row >= 0) { // an import may lack the source
+      surplus[row] += more;
     }
   }
 }

@@ -52,7 +52,11 @@ final class StreamUpkeep {
     applier.advance();
     replay =
         applier.await(
-            context.localLog().lastSequence(), () -> applier.scan(this::visit, this::start));
+            context.localLog().lastSequence(),
+            () -> {
+              forks.begin(applier.snapshot().numbered());
+              applier.scan(this::visit, this::start);
+            });
   }
 
   void end() {

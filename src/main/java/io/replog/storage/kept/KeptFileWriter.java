@@ -122,6 +122,8 @@ public final class KeptFileWriter {
     writeStreams();
     writeDirectory();
     writeSamples();
+    pending.clear(); // the audit of the file needs this memory
+    byStream.clear();
     ByteBuffer index =
         ByteBuffer.allocate(1 + slots.size() * Block.Slot.BYTES).put(KeptFile.VERSION);
     slots.forEach(slot -> slot.write(index));

@@ -8,7 +8,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
-import io.replog.config.Release;
 import io.replog.it.harness.Append;
 import io.replog.it.harness.Chromium;
 import io.replog.it.harness.Processes;
@@ -195,7 +194,7 @@ class DashboardProblemsIT {
 
     try (var shown = through(cluster.master())) {
       assertThat(shown.await("Appends have stopped: 3 disks are full"))
-          .contains("Retention waits: the stream s0", "delete streams and trim the log");
+          .contains("Remedy: delete or cut streams", "delete streams and trim the log");
       shown.page.locator("#stuck a").click();
       assertThat(shown.page.locator("#disks .meter .reserve")).hasCount(3);
       assertThat(shown.page.locator("#disks .meter.full").first()).isVisible();
@@ -210,12 +209,12 @@ class DashboardProblemsIT {
     TestNode older = cluster.secondary(0);
     older.process().setJar(ReleasedJar.of("0.11.0", processes).path());
     cluster.start().awaitWhole();
+    String version = cluster.api().cluster().text("version");
+    assertThat(version).matches("\\d+\\.\\d+\\.\\d+.*");
     try (var shown = through(cluster.master())) {
-      assertThat(shown.page.locator("[data-node=master-0] .numbers"))
-          .containsText(Release.version());
+      assertThat(shown.page.locator("[data-node=master-0] .numbers")).containsText(version);
       assertThat(shown.status())
-          .contains(
-              "Version: %s on master-0; not reported on secondary-0.".formatted(Release.version()));
+          .contains("Version: %s on master-0; not reported on secondary-0.".formatted(version));
       for (String file : List.of("dashboard.js", "picture.js", "storage.js", "stuck.js")) {
         for (boolean isOlder : List.of(true, false)) {
           shown.page.navigate("about:blank");

@@ -149,11 +149,11 @@ class DashboardWorkersIT {
   void aSkipAfterAWorkerHasMovedOnSkipsNothing() {
     write("jobs/1", "\"first\"");
     Json first = claim("runner", "jobs/");
-    master.post("/v1/stream/jobs/1", "\"second\"").expect(204);
     open(cluster.secondary(0).url(), "?view=workers&reader=runner&prefix=jobs/&stream=jobs/1");
     assertThat(page.locator("#job .content")).hasText("\"first\"");
     page.locator("#skip").click();
 
+    master.post("/v1/stream/jobs/1", "\"second\"").expect(204);
     store("runner", first);
     assertThat(page.locator("#job .content")).hasText("\"second\"");
     page.locator("#question-yes").click();

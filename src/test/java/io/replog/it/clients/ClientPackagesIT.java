@@ -512,7 +512,9 @@ class ClientPackagesIT {
           String second = client.call("append", name, "next").result().text();
           Call work = client.with(Map.of("leaseMs", 1000), "work", "pool", name);
           work.awaitEvents(1);
-          api.post("/v1/leases/pool/" + name, "{\"action\":\"skip\",\"from\":\"-1\"}").expect(200);
+          api.post(
+                  "/v1/leases/pool/" + name, "{\"action\":\"skip\",\"from\":\"-1\",\"force\":true}")
+              .expect(200);
           driver.awaitWarning(name, "the lease is lost");
           Wait.until(
               "the next job runs", PackageDriver.PATIENCE, () -> work.values().contains("next"));

@@ -30,6 +30,8 @@ public record Receipt(int streamId, int history, Producer producer) {
   }
 
   /**
+   * Reads the text of {@link #toString}.
+   *
    * @throws IllegalArgumentException if the text is not that of a receipt
    */
   public static Receipt parse(String text) {

@@ -175,6 +175,8 @@ class DashboardProblemsIT {
   void streamsThatFillAllDisksAreOneProblem() throws Exception {
     TestCluster cluster =
         TestCluster.with(processes)
+            // a step would free a little, and so end the problem while the test looks at it
+            .setting("REPLOG_COMPACTION_ENABLED", "false")
             .setting("REPLOG_SEGMENT_SIZE", "1MiB")
             .setting("REPLOG_RETENTION_BYTES", "1MiB")
             .setting("REPLOG_DEDUPLICATION_WINDOW_BYTES", "1MiB")
@@ -194,7 +196,7 @@ class DashboardProblemsIT {
 
     try (var shown = through(cluster.master())) {
       assertThat(shown.await("Appends have stopped: 3 disks are full"))
-          .contains("Remedy: delete or cut streams", "delete streams and trim the log");
+          .contains("Retention waits: the stream s0", "delete streams and trim the log");
       shown.page.locator("#stuck a").click();
       assertThat(shown.page.locator("#disks .meter .reserve")).hasCount(3);
       assertThat(shown.page.locator("#disks .meter.full").first()).isVisible();

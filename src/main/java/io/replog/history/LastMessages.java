@@ -5,6 +5,7 @@ import io.replog.core.EntryCursor;
 import io.replog.core.Hash;
 import io.replog.storage.log.SegmentedLog;
 import java.io.IOException;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -63,9 +64,10 @@ public final class LastMessages implements Search {
 
   @Override
   public @Nullable Reach step(Reach reach) throws IOException {
+    Reach needed = range == null && wanted > 0 ? beginRange(reach) : null;
     EntryReader reader = range;
     if (reader == null) {
-      return wanted == 0 ? null : beginRange(reach);
+      return needed;
     } else if (reader.readsOldData() && !reach.mayReadOld()) {
       return reader.reach();
     }
@@ -82,7 +84,15 @@ public final class LastMessages implements Search {
       }
       range = null; // a trim or a rollback has overtaken the search, which chooses the range again
     }
-    return Reach.SHORT;
+    return wanted == 0 ? null : Reach.SHORT;
+  }
+
+  /** Returns the first of the messages if this node knows it without a read. */
+  public static OptionalLong knownStart(SegmentedLog log, long count, long visibleUpTo) {
+    long start = visibleUpTo + 1 - count;
+    return start >= Math.max(log.firstSequence(), log.rawRanges().onlyMessagesFrom())
+        ? OptionalLong.of(start)
+        : OptionalLong.empty();
   }
 
   /** Returns the first of the messages, or the sequence after the visible entries if none is. */

@@ -29,6 +29,7 @@ import jakarta.inject.Singleton;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
@@ -101,7 +102,12 @@ public final class ReadableLog {
   /** Returns the query with the sequence of the first of its last messages. */
   public CompletableFuture<ReadQuery> startOfLastMessages(
       ReadQuery query, long visibleUpTo, ClientConnection client) {
-    var search = new LastMessages(whole, requireNonNull(query.last()), visibleUpTo);
+    long count = requireNonNull(query.last());
+    OptionalLong known = LastMessages.knownStart(node.log(), count, visibleUpTo);
+    if (known.isPresent()) {
+      return completedFuture(query.at(known.getAsLong(), query.maxWait()));
+    }
+    var search = new LastMessages(whole, count, visibleUpTo);
     return run(search, client).thenApply(_ -> query.at(search.start(), query.maxWait()));
   }
 

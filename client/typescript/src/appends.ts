@@ -5,7 +5,7 @@ import { type StreamSettings, createStream, requireType, settingsOf } from "./cr
 import { OutcomeUnknownError, ReplogError, StreamClosedError, hasStatus, isRefusal, named } from "./errors.js";
 import type { CallOptions } from "./options.js";
 import type { Answer } from "./outcomes.js";
-import { NOW, offsetOf, pathOf, poll } from "./pages.js";
+import { NOW, atOf, offsetOf, pathOf, poll } from "./pages.js";
 import { Producer } from "./producer.js";
 import { Queue } from "./queue.js";
 import { type Content, idOfKey } from "./values.js";
@@ -129,9 +129,9 @@ export class Appends {
     });
   }
 
-  async append(name: string, content: Content, { at, key, create, signal }: CreatingOptions): Promise<string> {
-    if (at === "") throw new TypeError(named(name, "at must not be empty"));
-    const [keyId, settings] = [idOfKey(name, key), settingsOf(name, create)];
+  async append(name: string, content: Content, options: CreatingOptions): Promise<string> {
+    const { key, create, signal } = options;
+    const [at, keyId, settings] = [atOf(name, options), idOfKey(name, key), settingsOf(name, create)];
     requireType(name, settings, content.type);
     return this.inTurn(name, signal, async (call) => {
       const { offset, isDuplicate } = await this.send(name, content, { at, keyId, settings }, call).catch((error: unknown) => {

@@ -1,28 +1,23 @@
 import { Appends, type CreatingOptions } from "./appends.js";
 import { Producer, type ProducerOptions } from "./batches.js";
 import { type Call, Cluster } from "./cluster.js";
-import { SETTINGS, type StreamSettings, createStream, settingsOf } from "./creation.js";
+import { type ForkOptions, SETTINGS, type StreamSettings, createStream, forkStream, settingsOf } from "./creation.js";
 import { OutcomeUnknownError, isRefusal } from "./errors.js";
 import { type FollowOptions, Follower } from "./follow.js";
+import { type HistoryPage, type LastOptions, type LimitOptions, readHistory } from "./history.js";
 import { randomId } from "./ids.js";
+import { type StreamDetails, type StreamInfo, type WireInfo, info, infoOf } from "./info.js";
+import { type KeepOptions, type LifetimeOptions, changeLifetime, lifetimeOf } from "./lifetimes.js";
 import { type CallOptions, type ClientOptions, known, signalOf } from "./options.js";
 import { type Answer, documentOf, requireNoContent } from "./outcomes.js";
-import { BEGINNING, JSON_TYPE, NOW, type Page, offsetOf, pathOf } from "./pages.js";
+import { BEGINNING, JSON_TYPE, NOW, type Page, atOf, offsetOf, pathOf } from "./pages.js";
 import { type Message, read, readMessages } from "./reads.js";
 import { Repetitions } from "./repetitions.js";
 import { encode, encodeAll, kindOf } from "./values.js";
+import { type WatchOptions, Watcher } from "./watch.js";
 import { type Job, type WorkOptions, work } from "./work.js";
 
 export interface CreateOptions extends CallOptions, StreamSettings {}
-
-export interface StreamInfo {
-  name: string;
-  contentType: string;
-  /** The end of the stream. */
-  offset: string;
-  appends: number;
-  closed: boolean;
-}
 
 export interface MessageOptions extends CallOptions {
   /** The copies to wait for; "all" by default. */
@@ -55,6 +50,13 @@ export class Client {
     await this.#appends.inTurn(name, signal, (call) => createStream(this.#cluster, name, { contentType, ttlMs, maxAppends, maxBytes, maxAgeMs }, call));
   }
 
+  /** Creates a stream that begins with what the source has stored, unless that fork exists. Returns the fork's end. */
+  async fork(source: string, name: string, options: ForkOptions = {}): Promise<string> {
+    const { ttlMs, signal } = known("fork", options, "at", "ttlMs", "signal");
+    const at = atOf(name, options);
+    return this.#appends.inTurn(name, signal, (call) => forkStream(this.#cluster, source, name, { at, ttlMs }, call));
+  }
+
   /** Appends bytes or one JSON value exactly once, and returns an offset at or after its end. */
   async append(name: string, value: unknown, options: CreatingOptions = {}): Promise<string> {
     known("append", options, "at", "key", "create", "contentType", "signal");
@@ -71,27 +73,59 @@ export class Client {
     return new Producer(this.#appends, name, known("producer", options, "create", "contentType", "intervalMs", "signal"), this.#cluster.warn);
   }
 
+  /** Returns the `last` appends before an offset, or the first ones up to a `limit`, each with its offset. */
+  read<T = unknown>(name: string, options: LastOptions | LimitOptions): Promise<HistoryPage<T>>;
+  /** Returns the appends after an offset up to a `limit`, each with its offset. */
+  read<T = unknown>(name: string, offset: string | undefined, options: LimitOptions): Promise<HistoryPage<T>>;
   /** Returns all that the stream has after an offset, however long it is. */
   read<T = unknown>(name: string, options: CallOptions): Promise<Page<T>>;
   read<T = unknown>(name: string, offset?: string, options?: CallOptions): Promise<Page<T>>;
-  async read<T>(name: string, offset: string | CallOptions = BEGINNING, options: CallOptions = {}): Promise<Page<T>> {
-    if (kindOf(offset) !== "Object") return read<T>(this.#cluster, name, offset as string, signalOf("read", options));
-    const { signal, ...others } = offset as CallOptions;
-    if (Object.keys(others).length > 0) throw new TypeError(`read has no option ${Object.keys(others).join(" or ")}; its second argument is the offset`);
-    return read<T>(this.#cluster, name, BEGINNING, signal);
+  async read<T>(name: string, offset: string | CallOptions = BEGINNING, options: Partial<LastOptions & LimitOptions> = {}): Promise<Page<T>> {
+    if (kindOf(offset) === "Object") {
+      if ("offset" in (offset as object)) throw new TypeError("read has no option offset; its second argument is the offset");
+      [offset, options] = [BEGINNING, { ...options, ...(offset as CallOptions) }];
+    }
+    const { last, before, limit, signal } = known("read", options, "last", "before", "limit", "signal");
+    if (last === undefined && before === undefined && limit === undefined) return read<T>(this.#cluster, name, offset as string, signal);
+    return readHistory<T>(this.#cluster, name, offset as string, options);
+  }
+
+  /** Returns a stream's settings and its end. This does not count as a use, so it renews no TTL. */
+  async info(name: string, options: CallOptions = {}): Promise<StreamDetails> {
+    return info(this.#cluster, name, signalOf("info", options));
   }
 
   /** Yields all streams whose names begin with the prefix, sorted by name. */
   async *listStreams(prefix = "", options: CallOptions = {}): AsyncGenerator<StreamInfo, void> {
     if (typeof prefix === "object") throw new TypeError("the first argument of listStreams is the prefix");
     const signal = signalOf("listStreams", options);
-    const parse = (answer: Answer) => documentOf<{ streams: StreamInfo[]; next: string | null }>(answer, "streams");
+    const parse = (answer: Answer) => documentOf<{ streams: WireInfo[]; next: string | null }>(answer, "streams");
     let after: string | undefined;
     do {
       const { streams, next } = await this.#cluster.send("GET", "/v1/streams", { query: { prefix, after }, lane: "reads", signal }, parse);
-      yield* streams;
+      yield* streams.map(infoOf);
       after = next ?? undefined;
     } while (after !== undefined);
+  }
+
+  /** Yields each stream under a prefix, then "synced", and then each change. The prefix is empty, or ends with "/". */
+  watch(prefix = "", options: WatchOptions = {}): Watcher {
+    return new Watcher(this.#cluster, prefix, known("watch", options, "onError", "signal"));
+  }
+
+  /**
+   * Replaces a stream's lifetime. Throws an OutcomeUnknownError if the response is lost and the stream has another lifetime.
+   * A browser repeats such a request by itself, and can so undo somebody's later change.
+   */
+  async setLifetime(name: string, options: LifetimeOptions): Promise<void> {
+    const [lifetime, at] = [lifetimeOf(name, known("setLifetime", options, "ttlMs", "expiresAt", "at", "signal")), atOf(name, options)];
+    await this.#appends.inTurn(name, options.signal, (call) => changeLifetime(this.#cluster, name, lifetime, at, call));
+  }
+
+  /** Like {@link setLifetime}, but the stream no longer expires. */
+  async keep(name: string, options: KeepOptions = {}): Promise<void> {
+    const at = atOf(name, known("keep", options, "at", "signal"));
+    await this.#appends.inTurn(name, options.signal, (call) => changeLifetime(this.#cluster, name, {}, at, call));
   }
 
   /** Makes the stream forget everything before an offset. */

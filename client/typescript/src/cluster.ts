@@ -1,6 +1,7 @@
 // Sends a request to the nodes: which failure is repeated, at which node, and after which pause.
 import { NO_STORE, endsPrerendering } from "./caches.js";
 import { LoggedOutError, OutcomeUnknownError, ReplogError, TokenError, UnavailableError, isRefusal, named, textOf } from "./errors.js";
+import { EVENTS_TYPE } from "./events.js";
 import { CLUSTER_HEADER, Membership } from "./membership.js";
 import { type ClientOptions, tokenOf, urlsOf, warnOf } from "./options.js";
 import { Outages } from "./outages.js";
@@ -8,7 +9,7 @@ import { type Answer, type Failure, absence, malformed, refusal } from "./outcom
 import { type Outage, Queue } from "./queue.js";
 import { Resends } from "./resends.js";
 import { SeenStreams } from "./seen.js";
-import { Silence } from "./silence.js";
+import { Silence, chunksOf } from "./silence.js";
 import { Tokens } from "./tokens.js";
 import type { Bytes } from "./values.js";
 import { onAbort, sleep, stopwatch } from "./waits.js";
@@ -37,12 +38,16 @@ export interface Call {
   doubt?: { elapsedMs?: () => number; mayBeResent?: boolean };
   /** Gets the headers of each response whose status is not 2xx. */
   onRefusal?: (headers: Headers) => void;
+  /** Returns the error that the call's last failure stands for. */
+  explain?: (error: ReplogError) => ReplogError;
   /** Runs before the client forgets a stream because of a 404. */
   beforeForgetting?: () => void;
   /** Returns the body for the attempt after a failure. */
   bodyAfter?: (error: ReplogError) => string;
   /** The longest silence. */
   timeoutMs?: number;
+  /** With this longest silence, an event stream arrives as `chunks`. The caller must abort `signal` to end the connection. */
+  eventSilenceMs?: number;
   /** Infinity also repeats the request after 500. */
   patienceMs?: number;
   waitsForFirstNode?: boolean;
@@ -122,9 +127,10 @@ export class Cluster {
     try {
       inherit(request, call.turn?.outage);
       const value = await this.#repeat(request);
-      if (call.stream) this.seen.note(call.stream, method !== "DELETE");
+      if (call.stream) this.seen.note(call.stream, method !== "DELETE" || !path.startsWith("/v1/stream/"));
       return value;
-    } catch (cause) {
+    } catch (thrown) {
+      const cause = call.explain && thrown instanceof ReplogError ? call.explain(thrown) : thrown;
       if (call.stream && isRefusal(cause, 404)) {
         call.beforeForgetting?.();
         this.seen.note(call.stream, false);
@@ -249,16 +255,21 @@ export class Cluster {
   }
 
   async #exchange<T>(url: string, request: Request<T>, init: RequestInit): Promise<{ value: T } | Failure> {
-    const { path, stream, signal } = request;
+    const { path, stream, signal, eventSilenceMs } = request;
     const query = new URLSearchParams(defined(request.query ?? {})).toString();
     signal?.throwIfAborted();
     const attempt = new AbortController();
     const forget = onAbort(signal, () => attempt.abort());
     const silence = new Silence(request.timeoutMs ?? TIMEOUT_MS, request.body?.length ?? 0, () => attempt.abort(new Error("timeout")));
     let answer: Answer;
+    let chunks: Answer["chunks"];
     try {
       const response = await this.#fetch(url + path + (query && `?${query}`), { ...init, signal: attempt.signal });
-      answer = { status: response.status, headers: response.headers, body: await silence.bodyOf(response) };
+      const { status, headers } = response;
+      if (eventSilenceMs && status === 200 && headers.get("Content-Type")?.startsWith(EVENTS_TYPE)) {
+        chunks = chunksOf(response, eventSilenceMs, attempt, () => void (signal?.aborted || this.#putLast(url)));
+      }
+      answer = { status, headers, body: chunks ? new Uint8Array() : await silence.bodyOf(response), isHead: request.method === "HEAD", chunks };
     } catch (error) {
       if (endsPrerendering(error)) throw error;
       const failure = absence(url, error, stream);
@@ -266,7 +277,7 @@ export class Cluster {
       return failure;
     } finally {
       silence.end();
-      forget();
+      if (!chunks) forget();
     }
     this.#membership.note(url, answer.headers.get(CLUSTER_HEADER));
     if (answer.status < 200 || answer.status >= 300) {

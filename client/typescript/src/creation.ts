@@ -1,6 +1,7 @@
-// The request that creates a stream.
+// The requests that create a stream or a fork.
 import type { Call, Cluster } from "./cluster.js";
 import { ReplogError, named } from "./errors.js";
+import type { CallOptions } from "./options.js";
 import { JSON_TYPE, offsetOf, pathOf } from "./pages.js";
 
 export interface StreamSettings {
@@ -14,6 +15,13 @@ export interface StreamSettings {
   maxAgeMs?: number;
 }
 
+export interface ForkOptions extends CallOptions {
+  /** The offset of the last append that the fork takes. The source's end by default. */
+  at?: string;
+  /** The fork expires after this time without a use. By default it inherits the source's lifetime. */
+  ttlMs?: number;
+}
+
 export const SETTINGS = ["contentType", "ttlMs", "maxAppends", "maxBytes", "maxAgeMs"] as const;
 
 export async function createStream(cluster: Cluster, name: string, settings: StreamSettings, call: Call): Promise<void> {
@@ -25,6 +33,19 @@ export async function createStream(cluster: Cluster, name: string, settings: Str
   if (Object.entries(caps).some(([cap, value]) => value && !headers.has(cap))) {
     throw new ReplogError(`${name} exists without its caps: a proxy has dropped their headers`, undefined, name);
   }
+}
+
+/** A node answers a repetition like the first request, even if the source has grown. */
+export function forkStream(cluster: Cluster, source: string, name: string, { at, ttlMs }: ForkOptions, call: Call): Promise<string> {
+  const ttl = ttlMs === undefined ? undefined : `${secondsOf(name, ttlMs)}`;
+  const headers = { "Stream-Forked-From": `/v1/stream/${pathOf(source)}`, "Stream-Fork-Offset": at, "Stream-TTL": ttl };
+  return cluster.send("PUT", `/v1/stream/${pathOf(name)}`, { ...call, headers }, offsetOf);
+}
+
+/** Refuses null too, which would count as 0 and so end the stream. */
+export function secondsOf(name: string, ttlMs: number | undefined): number {
+  if (ttlMs === undefined || !Number.isFinite(ttlMs) || ttlMs < 0) throw new TypeError(named(name, `ttlMs must be a number from 0 on, not ${String(ttlMs)}`));
+  return Math.ceil(ttlMs / 1000);
 }
 
 /** Returns the settings in the option `create`, or nothing without that option. Refuses an unknown setting, because a mistyped TTL would keep the stream for ever. */

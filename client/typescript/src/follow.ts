@@ -2,7 +2,7 @@
 import type { Call, Cluster } from "./cluster.js";
 import { type ReplogError, errorOf, hasStatus, isRefusal } from "./errors.js";
 import { BEGINNING, type Page, type WirePage, pageOf, poll } from "./pages.js";
-import { onAbort } from "./waits.js";
+import { interruptible, onAbort } from "./waits.js";
 
 export interface FollowOptions {
   /**
@@ -50,14 +50,7 @@ export class Follower<T = unknown> implements AsyncIterable<Page<T>> {
   }
 
   [Symbol.asyncIterator](): AsyncGenerator<Page<T>, void> {
-    const left = new AbortController();
-    const pages = this.#pages(left.signal);
-    const finish = pages.return.bind(pages);
-    pages.return = (value) => {
-      left.abort(); // a generator would first wait for the next page
-      return finish(value);
-    };
-    return pages;
+    return interruptible((left) => this.#pages(left));
   }
 
   async *#pages(left: AbortSignal): AsyncGenerator<Page<T>, void> {

@@ -6,6 +6,10 @@ export interface Answer {
   status: number;
   headers: Headers;
   body: Uint8Array;
+  /** The request was a HEAD, so the body is empty by design. */
+  isHead?: boolean;
+  /** The body of an event stream, in place of `body`. The chunks end without an error if the connection fails. */
+  chunks?: AsyncIterable<Uint8Array>;
 }
 
 /** An attempt that has failed. */
@@ -60,9 +64,9 @@ export function absence(url: string, error: unknown, stream?: string): Failure {
 
 /** Takes a response with a status other than 2xx. */
 export function refusal(url: string, answer: Answer, stream?: string): Failure {
-  const { status, headers, body } = answer;
+  const { status, headers, body, isHead } = answer;
   let document: Partial<Problem> = {};
-  if (headers.get("Content-Type")?.startsWith("application/problem+json")) {
+  if (!isHead && headers.get("Content-Type")?.startsWith("application/problem+json")) {
     try {
       document = fromJson<Problem>(body);
     } catch {
@@ -71,7 +75,7 @@ export function refusal(url: string, answer: Answer, stream?: string): Failure {
   }
   const pause = headers.get("Retry-After") ?? "";
   const retryAfterMs = /^\d+(\.\d+)?$/.test(pause) ? 1000 * Number(pause) : Date.parse(pause) - Date.now() || 0;
-  const problem: Problem = { title: `${url} has answered, but not as replog`, ...document, status };
+  const problem: Problem = { title: `${url} has ${isHead ? "refused a HEAD request" : "answered, but not as replog"}`, ...document, status };
   if (isOfNode(problem)) {
     const error = errorOf(problem, stream, status === 409 && headers.get("Stream-Closed") === "true" ? StreamClosedError : undefined);
     return { error, wasSent: true, isUnknown: [500, 502, 504].includes(status), retryAfterMs };

@@ -1,11 +1,14 @@
 import type { Call, Cluster } from "./cluster.js";
-import { type Problem, ReplogError } from "./errors.js";
+import { type Problem, ReplogError, named } from "./errors.js";
 import { type Answer, documentOf } from "./outcomes.js";
 
 /** The offset before the first append. */
 export const BEGINNING = "-1";
 /** The offset after the last append, at the time of the read. */
 export const NOW = "now";
+
+/** The offset at which a stream without appends ends. */
+export const EMPTY = /^0+\D/;
 
 export const JSON_TYPE = "application/json";
 
@@ -38,10 +41,13 @@ export interface WirePage extends Problem {
   lease?: string;
 }
 
-export function pageOf<T>({ name, messages = [], base64 = "", next, closed, skipped = 0 }: WirePage): Page<T> {
+export function pageOf<T>({ name, messages = [], base64, next, closed, skipped = 0 }: WirePage): Page<T> {
+  return { stream: name, values: messages as T[], data: bytesOf(base64), offset: next, closed, skipped };
+}
+
+export function bytesOf(base64 = ""): Uint8Array {
   const text = atob(base64);
-  const data = new Uint8Array(text.length).map((_, index) => text.charCodeAt(index));
-  return { stream: name, values: messages as T[], data, offset: next, closed, skipped };
+  return new Uint8Array(text.length).map((_, index) => text.charCodeAt(index));
 }
 
 export async function poll(cluster: Cluster, offsets: Map<string, string>, call: Call): Promise<WirePage[]> {
@@ -59,6 +65,12 @@ export function pathOf(name: string): string {
     throw new TypeError(`a name must have no segment that is empty, "." or "..": ${JSON.stringify(name)}`);
   }
   return segments.map(encodeURIComponent).join("/");
+}
+
+/** Returns the option `at`. Refuses an empty one, which a proxy may drop with its header. */
+export function atOf(name: string, { at }: { at?: string }): string | undefined {
+  if (at === "") throw new TypeError(named(name, "at must not be empty"));
+  return at;
 }
 
 export function offsetOf({ headers }: Answer): string {

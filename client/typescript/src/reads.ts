@@ -2,7 +2,7 @@
 import type { Call, Cluster } from "./cluster.js";
 import { ReplogError, UnavailableError, errorOf, named } from "./errors.js";
 import { type Answer, documentOf, fromJson, mayBeCut } from "./outcomes.js";
-import { BEGINNING, NOW, type Page, isJson, offsetOf, pageOf, pathOf, poll } from "./pages.js";
+import { BEGINNING, EMPTY, NOW, type Page, isJson, offsetOf, pageOf, pathOf, poll } from "./pages.js";
 import { joined } from "./values.js";
 
 export interface Message {
@@ -13,9 +13,6 @@ export interface Message {
 interface Part<T> extends Page<T> {
   isLast: boolean;
 }
-
-/** The offset at which a stream without appends ends. */
-const EMPTY = /^0+\D/;
 
 export async function read<T>(cluster: Cluster, stream: string, offset: string, signal?: AbortSignal): Promise<Page<T>> {
   const call: Call = { stream, lane: "reads", signal };

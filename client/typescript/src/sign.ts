@@ -6,16 +6,22 @@ import { known } from "./options.js";
  *
  * @param secret one line of the nodes' jwt-secret-file, or the content of such a file with one secret
  * @param read an item that ends in "/" is a prefix, and any other is one exact name
+ * @param options `list` has the prefixes, each ending in "/", whose streams the user may list and watch
  */
 export async function signToken(
   secret: string | Uint8Array,
   read: string | Iterable<string>,
-  options: { ttlMs?: number } = {},
+  options: { ttlMs?: number; list?: string | Iterable<string> } = {},
 ): Promise<string> {
-  const { ttlMs = 300_000 } = known("signToken", options, "ttlMs");
+  const { ttlMs = 300_000, list } = known("signToken", options, "ttlMs", "list");
+  const arrayOf = (items: string | Iterable<string>) => (typeof items === "string" ? [items] : [...items]);
+  const prefixes = list === undefined ? undefined : arrayOf(list);
+  for (const prefix of prefixes ?? []) {
+    if (typeof prefix !== "string" || !prefix.endsWith("/")) throw new TypeError(`each item of list must be a prefix that ends in "/": ${JSON.stringify(prefix)}`);
+  }
   const lines = linesOf(secret);
   if (lines.length !== 1) throw new TypeError(`the secret must be one line of the nodes' jwt-secret-file, but it has ${lines.length} besides comments`);
-  const claims = { exp: Math.ceil((Date.now() + ttlMs) / 1000), replog: { read: typeof read === "string" ? [read] : [...read] } };
+  const claims = { exp: Math.ceil((Date.now() + ttlMs) / 1000), replog: { read: arrayOf(read), list: prefixes } };
   const utf8 = (text: string) => new TextEncoder().encode(text);
   const text = [{ alg: "HS256" }, claims].map((part) => base64url(utf8(JSON.stringify(part)))).join(".");
   const key = await crypto.subtle.importKey("raw", utf8(lines.join()), { name: "HMAC", hash: "SHA-256" }, false, ["sign"]);

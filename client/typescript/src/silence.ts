@@ -1,9 +1,23 @@
 // The timeout of an attempt, which may take any time while its response arrives.
 import { joined } from "./values.js";
+import { until } from "./waits.js";
 
 /** fetch does not show the progress of an upload, so a body gets the time of a slow line, up to what a node allows. */
 const SLOWEST_BYTES_PER_MS = 16;
 const LONGEST_UPLOAD_MS = 60_000;
+
+/** Yields the parts of a response without end. Calls `onFailure` and returns if the connection breaks or is silent. Only the wait for a part counts as silence. */
+export async function* chunksOf(response: Response, silenceMs: number, attempt: AbortController, onFailure: () => void): AsyncGenerator<Uint8Array, void> {
+  if (typeof response.body?.getReader !== "function") throw new TypeError("a watch needs a fetch whose responses have a ReadableStream as their body");
+  const reader = response.body.getReader();
+  for (;;) {
+    const timer = setTimeout(() => attempt.abort(), silenceMs);
+    const part = await until(reader.read(), attempt.signal).catch(onFailure);
+    clearTimeout(timer);
+    if (!part || part.done) return;
+    yield part.value;
+  }
+}
 
 export class Silence {
   readonly #limitMs: number;

@@ -33,6 +33,18 @@ export async function until<T>(promise: Promise<T>, signal?: AbortSignal): Promi
   return promise;
 }
 
+/** Returns a generator whose signal aborts at a call of `return`. A plain generator would first wait for its next item. */
+export function interruptible<T>(generate: (left: AbortSignal) => AsyncGenerator<T, void>): AsyncGenerator<T, void> {
+  const left = new AbortController();
+  const items = generate(left.signal);
+  const finish = items.return.bind(items);
+  items.return = (value) => {
+    left.abort();
+    return finish(value);
+  };
+  return items;
+}
+
 /**
  * Returns a function that tells the time since this call. Only the wall clock counts the sleep of the machine, but Next.js
  * refuses to build a page that reads that clock before its first request.

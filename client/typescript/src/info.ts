@@ -1,0 +1,66 @@
+// What a node tells about streams without reading them.
+import type { Call, Cluster } from "./cluster.js";
+import { ReplogError, UnavailableError } from "./errors.js";
+import type { Answer } from "./outcomes.js";
+import { NOW, offsetOf, pathOf } from "./pages.js";
+
+interface StreamState {
+  name: string;
+  contentType: string;
+  /** The end of the stream. */
+  offset: string;
+  closed: boolean;
+  /** The stream expires after this time without a use. */
+  ttlMs?: number;
+  /** The stream expires at this time, such as 2030-01-31T12:00:00Z. */
+  expiresAt?: string;
+}
+
+/** A stream in a list or a watch. */
+export interface StreamInfo extends StreamState {
+  appends: number;
+}
+
+/** The result of `info`. */
+export interface StreamDetails extends StreamState {
+  maxAppends?: number;
+  maxBytes?: number;
+  maxAgeMs?: number;
+}
+
+/** A stream as a node lists it. */
+export interface WireInfo extends StreamInfo {
+  ttlSeconds?: number;
+}
+
+export function infoOf(wire: WireInfo): StreamInfo {
+  return wire.ttlSeconds === undefined ? wire : { ...wire, ttlMs: 1000 * wire.ttlSeconds };
+}
+
+/** Asks with HEAD, because a GET counts as a use of the stream. */
+export async function info(cluster: Cluster, name: string, signal?: AbortSignal): Promise<StreamDetails> {
+  const [path, call] = [`/v1/stream/${pathOf(name)}`, { stream: name, lane: "reads", signal } satisfies Call];
+  const head = () => cluster.send("HEAD", path, call, (answer) => detailsOf(name, answer));
+  try {
+    return await head();
+  } catch (error) {
+    if (!(error instanceof ReplogError) || !error.status || error instanceof UnavailableError) throw error;
+    // The refusal of a HEAD has no body. That of a GET has the cause, and shows whether a node or a proxy has refused.
+    await cluster.send("GET", path, { ...call, query: { offset: NOW } }, offsetOf);
+    return head();
+  }
+}
+
+function detailsOf(name: string, answer: Answer): StreamDetails {
+  const { headers } = answer;
+  const number = (header: string, unit = 1) => (headers.has(header) ? unit * Number(headers.get(header)) : undefined);
+  const settings = {
+    ttlMs: number("Stream-TTL", 1000),
+    expiresAt: headers.get("Stream-Expires-At") ?? undefined,
+    maxAppends: number("Replog-Max-Appends"),
+    maxBytes: number("Replog-Max-Bytes"),
+    maxAgeMs: number("Replog-Max-Age", 1000),
+  };
+  const present = Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined));
+  return { name, contentType: headers.get("Content-Type") ?? "", offset: offsetOf(answer), closed: headers.has("Stream-Closed"), ...present };
+}

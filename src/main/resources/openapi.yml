@@ -848,6 +848,50 @@ paths:
         "503": {$ref: "#/components/responses/NotNow"}
         "504": {$ref: "#/components/responses/UnknownOutcome"}
         "507": {$ref: "#/components/responses/DiskFull"}
+  /v1/lifetimes/{name}:
+    put:
+      tags: [streams]
+      operationId: setLifetime
+      summary: Change when a stream expires
+      description: >-
+        Needs the role append, and exactly one of Stream-TTL and Stream-Expires-At. A TTL begins anew.
+        It works on a closed stream too. Forks keep their own lifetimes.
+      parameters:
+        - {$ref: "#/components/parameters/StreamName"}
+        - name: Stream-TTL
+          in: header
+          description: The stream expires after this many seconds without a read or a write
+          schema: {type: integer, format: int64, minimum: 0, maximum: 3153600000}
+          example: 86400
+        - {name: Stream-Expires-At, in: header, description: A time as in RFC 3339, schema: {type: string}}
+        - &lifetimeIfMatch {name: If-Match, in: header, description: The offset at which the stream must end, schema: {type: string}}
+      responses: &lifetimeResponses
+        "204":
+          description: The stream has the requested lifetime
+          headers:
+            Stream-Next-Offset: {description: The end of the stream, schema: {type: string}}
+            Stream-Closed: {schema: {type: string, enum: ["true"]}}
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "403": {$ref: "#/components/responses/StreamForbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "412": {$ref: "#/components/responses/OffsetMismatch"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "421": {$ref: "#/components/responses/NotMaster"}
+        "500": {$ref: "#/components/responses/Failed"}
+        "503": {$ref: "#/components/responses/NotNow"}
+        "504": {$ref: "#/components/responses/UnknownOutcome"}
+        "507": {$ref: "#/components/responses/DiskFull"}
+    delete:
+      tags: [streams]
+      operationId: keepStream
+      summary: End the expiry of a stream
+      description: Needs the role append. The stream stays until a client deletes it.
+      parameters:
+        - {$ref: "#/components/parameters/StreamName"}
+        - *lifetimeIfMatch
+      responses: *lifetimeResponses
   /v1/claims/{reader}:
     post:
       tags: [streams]

@@ -420,7 +420,7 @@ public sealed interface PeerMessage {
    * How far a node follows compaction. Sent at every heartbeat and after each change.
    *
    * @param isFenced whether it has saved the format of a directory with kept files
-   * @param oldMaster a master of 0.11.0 that has a link to this secondary; null after the fence
+   * @param oldMaster a master of 0.11.0 that has a link to this secondary, or null
    * @param firstSequence the beginning of its log
    * @param hasCatalog whether it knows of a catalog in force
    * @param knowsOfNoCatalog whether it would know of one, and does not

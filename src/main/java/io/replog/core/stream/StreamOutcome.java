@@ -35,6 +35,9 @@ public sealed interface StreamOutcome {
   /** The stream begins at the requested offset, or later. */
   record Cut() implements StreamOutcome {}
 
+  /** The stream has the requested lifetime, and ends at {@code next}. */
+  record LifetimeSet(Offset next, boolean closed) implements StreamOutcome {}
+
   /** The reader has the requested position, or is forgotten. */
   record ReaderStored() implements StreamOutcome {}
 
@@ -52,7 +55,7 @@ public sealed interface StreamOutcome {
   /** The stream, or the source of the fork, has the content type {@code expected}. */
   record WrongContentType(String expected) implements StreamOutcome {}
 
-  /** The name is taken, the fork's source was deleted or trimmed, or there are too many readers. */
+  /** The state of the stream, of the fork's source or of the cluster forbids the request. */
   record Conflict(String why) implements StreamOutcome {}
 
   /** {@code Stream-Seq} is not above {@code last}. */

@@ -55,6 +55,10 @@ public record StreamRequest(
         @Nullable ForkOf fork) {
       this(contentType, body, closed, ttlSeconds, expiresAtMillis, fork, false, Caps.NONE);
     }
+
+    boolean hasExpiry() {
+      return ttlSeconds != null || expiresAtMillis != null;
+    }
   }
 
   /**
@@ -129,6 +133,23 @@ public record StreamRequest(
 
   /** Makes a stream forget the appends before an offset. Its forks keep theirs. */
   public record Cut(Offset offset) implements Action {}
+
+  /**
+   * Replaces the TTL or the time of expiry. Without both, the stream no longer expires.
+   *
+   * @param ttlSeconds excludes {@code expiresAtMillis}
+   * @param expiresAtMillis since 1970 UTC
+   * @param ifMatch the offset at which the stream must end, null for any
+   */
+  public record SetLifetime(
+      @Nullable Long ttlSeconds, @Nullable Long expiresAtMillis, @Nullable Offset ifMatch)
+      implements Action {
+    public SetLifetime {
+      if (ttlSeconds != null && expiresAtMillis != null) {
+        throw new IllegalArgumentException("a stream has a TTL or a time of expiry, not both");
+      }
+    }
+  }
 
   /**
    * Deletes a stream.

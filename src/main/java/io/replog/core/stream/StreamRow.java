@@ -214,6 +214,24 @@ public record StreamRow(
         front);
   }
 
+  /** Returns this row with other settings. The time of its last use never goes back. */
+  StreamRow withSettings(StreamSettings newSettings, long newUsedMillis) {
+    return new StreamRow(
+        name,
+        id,
+        newSettings,
+        tail,
+        closed,
+        seq,
+        producers,
+        readers,
+        Math.max(usedMillis, newUsedMillis),
+        forks,
+        gone,
+        anchor,
+        front);
+  }
+
   /** Returns this new fork without what its source has forgotten. */
   StreamRow withFloorOf(StreamRow source) {
     return with(forks, gone, anchor, source.front.cutAt(source.floor()).within(tail));

@@ -11,6 +11,7 @@ import io.replog.core.stream.StreamRequest.Append;
 import io.replog.core.stream.StreamRequest.Create;
 import io.replog.core.stream.StreamRequest.Delete;
 import io.replog.core.stream.StreamRequest.ForkOf;
+import io.replog.core.stream.StreamRequest.SetLifetime;
 import io.replog.core.stream.StreamRequest.StoreReader;
 import io.replog.core.stream.StreamSettings.Fork;
 import java.util.Arrays;
@@ -84,7 +85,8 @@ public record StreamRules(
               : new Answer(new StreamOutcome.WrongOffset(row.end()));
       case StoreReader reader when row != null && !row.gone() -> storeReader(row, reader, check);
       case StreamRequest.Cut(Offset at) when row != null && !row.gone() -> cut(row, at, check);
-      case Append _, Delete _, StoreReader _, StreamRequest.Cut _ ->
+      case SetLifetime lifetime when row != null && !row.gone() -> setLifetime(row, lifetime);
+      case Append _, Delete _, StoreReader _, StreamRequest.Cut _, SetLifetime _ ->
           new Answer(row == null ? new StreamOutcome.NotFound() : new StreamOutcome.Gone());
     };
   }
@@ -168,8 +170,10 @@ public record StreamRules(
     if (!isSameType(has.contentType(), wants.contentType())) {
       return new Conflict("the stream exists with the content type " + has.contentType());
     }
-    if (!Objects.equals(has.ttlSeconds(), wants.ttlSeconds())
-        || !Objects.equals(has.expiresAtMillis(), wants.expiresAtMillis())) {
+    // the lifetime of the source, or that of the fork, may have changed since the fork inherited it
+    boolean inheritsLifetime = create.fork() != null && !create.hasExpiry();
+    if (!inheritsLifetime
+        && !has.equals(has.withLifetime(create.ttlSeconds(), create.expiresAtMillis()))) {
       return new Conflict("the stream exists with another Stream-TTL or Stream-Expires-At");
     }
     if (has.trimmedWithLog() != wants.trimmedWithLog()) {
@@ -249,7 +253,7 @@ public record StreamRules(
   private static StreamSettings settings(
       Create create, @Nullable StreamRow source, @Nullable Fork fork) {
     StreamSettings base = source == null ? StreamSettings.of(DEFAULT_TYPE) : source.settings();
-    boolean hasExpiry = create.ttlSeconds() != null || create.expiresAtMillis() != null;
+    boolean hasExpiry = create.hasExpiry();
     return new StreamSettings(
         requireNonNullElse(create.contentType(), base.contentType()),
         hasExpiry ? create.ttlSeconds() : base.ttlSeconds(),
@@ -394,6 +398,28 @@ public record StreamRules(
     StreamFrame frame = new StreamFrame(nextSequence);
     frame.update(row, RowChange.cutAt(floor, used(row.settings())));
     return new Write(frame, new StreamOutcome.Cut(), 0);
+  }
+
+  /**
+   * Writes a TTL that the stream has already as a use, so that it begins anew also for the next
+   * master. The few bytes of a lifetime do not count as growth: a full table needs expiries.
+   */
+  private Decision setLifetime(StreamRow row, SetLifetime request) {
+    if (request.ifMatch() != null && !isSameOffset(request.ifMatch(), row.end())) {
+      return new Answer(new StreamOutcome.WrongOffset(row.end()));
+    }
+    StreamOutcome outcome = new StreamOutcome.LifetimeSet(row.end(), row.closed());
+    StreamSettings settings =
+        row.settings().withLifetime(request.ttlSeconds(), request.expiresAtMillis());
+    StreamFrame frame = new StreamFrame(nextSequence);
+    if (!settings.equals(row.settings())) {
+      frame.state(row.withSettings(settings, used(settings)));
+    } else if (settings.ttlSeconds() != null) {
+      frame.update(row, new RowChange(false, null, null, clockMillis, null));
+    } else {
+      return new Answer(outcome);
+    }
+    return new Write(frame, outcome, 0);
   }
 
   /** Counts only what a client chooses. Most appends add nothing, and need no encoded row. */

@@ -4,7 +4,7 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the creator of a stream chose. It never changes.
+ * What the creator of a stream chose. Only the TTL and the time of expiry can change.
  *
  * @param contentType the value of {@code Content-Type}, with its parameters
  * @param ttlSeconds how long the stream may be idle, or null
@@ -43,6 +43,12 @@ public record StreamSettings(
   /** Returns the settings of a stream that is no fork and never expires. */
   public static StreamSettings of(String contentType) {
     return new StreamSettings(contentType, null, null, false, null);
+  }
+
+  /** Returns these settings with another TTL and another time of expiry. */
+  StreamSettings withLifetime(@Nullable Long newTtlSeconds, @Nullable Long newExpiresAtMillis) {
+    return new StreamSettings(
+        contentType, newTtlSeconds, newExpiresAtMillis, trimmedWithLog, fork, caps);
   }
 
   /**

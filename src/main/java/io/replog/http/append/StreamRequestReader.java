@@ -121,17 +121,26 @@ final class StreamRequestReader {
     return new StreamRequest.Cut(offsetIn(body));
   }
 
+  /** Parses the PUT or DELETE of a lifetime, like {@link #read}. */
+  static Action readLifetime(HttpMethod method, HttpHeaders headers) {
+    boolean hasExpiry = headers.contains(TTL) || headers.contains(EXPIRES_AT);
+    if (hasExpiry != method.equals(HttpMethod.PUT)) {
+      throw ProblemException.invalid(
+          "PUT needs the header %s or %s; DELETE takes neither, and ends the expiry"
+              .formatted(TTL, EXPIRES_AT));
+    }
+    var reader = new StreamRequestReader(headers);
+    return new StreamRequest.SetLifetime(reader.ttl(), reader.expiresAt(), reader.ifMatch());
+  }
+
   static boolean isFork(HttpHeaders headers) {
     return headers.contains(FORKED_FROM);
   }
 
   private Action create(byte[] bytes) {
     String type = contentType();
-    Long ttl = number(TTL, StreamRequest.MAX_TTL_SECONDS);
-    Long expiresAt = header(EXPIRES_AT, StreamRequestReader::millis);
-    if (ttl != null && expiresAt != null) {
-      throw ProblemException.invalid("give %s or %s, not both".formatted(TTL, EXPIRES_AT));
-    }
+    Long ttl = ttl();
+    Long expiresAt = expiresAt();
     return new StreamRequest.Create(
         type == null ? null : StreamInput.typeOfStream(type),
         type == null ? StreamBody.of(bytes, false) : StreamInput.firstBody(type, bytes),
@@ -144,6 +153,18 @@ final class StreamRequestReader {
             cap(CapHeaders.APPENDS, MAX_NUMBER),
             cap(CapHeaders.BYTES, MAX_NUMBER),
             cap(CapHeaders.AGE, StreamRequest.MAX_TTL_SECONDS)));
+  }
+
+  private @Nullable Long ttl() {
+    return number(TTL, StreamRequest.MAX_TTL_SECONDS);
+  }
+
+  private @Nullable Long expiresAt() {
+    Long millis = header(EXPIRES_AT, StreamRequestReader::millis);
+    if (millis != null && headers.contains(TTL)) {
+      throw ProblemException.invalid("give %s or %s, not both".formatted(TTL, EXPIRES_AT));
+    }
+    return millis;
   }
 
   private Action append(byte[] bytes) {

@@ -48,6 +48,8 @@ public final class StreamResponses {
       case StreamOutcome.Appended appended -> appended(appended, hasData);
       case StreamOutcome.Deleted(), StreamOutcome.Cut(), StreamOutcome.ReaderStored() ->
           HttpResponse.noContent();
+      case StreamOutcome.LifetimeSet(Offset next, boolean closed) ->
+          withEnd(HttpResponse.noContent(), next, closed);
       case StreamOutcome.NotFound() ->
           Problem.notFound("there is no stream " + StreamPath.of(name) + "; PUT creates it")
               .response();

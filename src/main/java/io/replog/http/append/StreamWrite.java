@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code PUT}, {@code POST} and {@code DELETE} of a named stream, its cuts, and the changes of its
- * readers' positions. The protocol makes a server ignore unknown query parameters, and these
- * requests have no others.
+ * lifetime and of its readers' positions. The protocol makes a server ignore unknown query
+ * parameters, and these requests have no others.
  */
 final class StreamWrite implements Write<StreamOutcome> {
   /** A valid header has 55 characters. A long one must not keep a standby from forwarding. */
@@ -45,6 +45,7 @@ final class StreamWrite implements Write<StreamOutcome> {
   private final ReadExecutor readers;
   private final boolean isFork;
   private final boolean isCut;
+  private final boolean isOfLifetime;
   private final boolean isOfProducer;
   private final boolean mustBeNew;
 
@@ -70,16 +71,17 @@ final class StreamWrite implements Write<StreamOutcome> {
     this.method = method;
     this.position = path.startsWith(StreamPath.READERS) ? StreamPath.position(path) : null;
     this.isCut = path.startsWith(StreamPath.STARTS);
+    this.isOfLifetime = path.startsWith(StreamPath.LIFETIMES);
     this.name =
         position == null
             ? StreamPath.name(
-                isCut ? StreamPath.PREFIX + path.substring(StreamPath.STARTS.length()) : path)
+                isCut || isOfLifetime ? StreamPath.PREFIX + path.substring(route().length()) : path)
             : position.name();
     RequestAuthenticator.requireReach(caller, name);
     this.caller = caller;
     this.readers = readers;
     this.isOfProducer = headers.contains(StreamRequestReader.PRODUCER_ID);
-    boolean creates = position == null && !isCut && method.equals(HttpMethod.PUT);
+    boolean creates = position == null && !isCut && !isOfLifetime && method.equals(HttpMethod.PUT);
     this.isFork = creates && StreamRequestReader.isFork(headers);
     this.mustBeNew = creates && "*".equals(headers.get(HttpHeaders.IF_NONE_MATCH));
     this.location = creates ? origin(headers, connection) + StreamPath.of(name) : null;
@@ -87,15 +89,7 @@ final class StreamWrite implements Write<StreamOutcome> {
 
   @Override
   public Parsed<StreamOutcome> parse(HttpHeaders headers, byte[] body, @Nullable String token) {
-    var request =
-        new StreamRequest(
-            name,
-            isCut
-                ? StreamRequestReader.readCut(headers, body)
-                : StreamRequestReader.read(
-                    method, position == null ? null : position.reader(), headers, body),
-            null,
-            token);
+    var request = new StreamRequest(name, action(headers, body), null, token);
     if (request.action() instanceof StreamRequest.Create create && create.fork() != null) {
       RequestAuthenticator.requireReach(caller, create.fork().source());
     }
@@ -107,6 +101,16 @@ final class StreamWrite implements Write<StreamOutcome> {
         (master, onResult, via, onTaken) ->
             master.streams().write(request, onResult, via, onTaken, readers),
         () -> forwarded(headers, body));
+  }
+
+  private StreamRequest.Action action(HttpHeaders headers, byte[] body) {
+    if (isCut) {
+      return StreamRequestReader.readCut(headers, body);
+    }
+    return isOfLifetime
+        ? StreamRequestReader.readLifetime(method, headers)
+        : StreamRequestReader.read(
+            method, position == null ? null : position.reader(), headers, body);
   }
 
   private ForwardedRequest forwarded(HttpHeaders headers, byte[] body) {
@@ -132,7 +136,10 @@ final class StreamWrite implements Write<StreamOutcome> {
           measurement.finish(created.isNew() ? Outcome.SATISFIED : Outcome.REPLAYED);
       case StreamOutcome.Appended appended ->
           measurement.finish(appended.isDuplicate() ? Outcome.REPLAYED : Outcome.SATISFIED);
-      case StreamOutcome.Deleted _, StreamOutcome.Cut _, StreamOutcome.ReaderStored _ ->
+      case StreamOutcome.Deleted _,
+          StreamOutcome.Cut _,
+          StreamOutcome.ReaderStored _,
+          StreamOutcome.LifetimeSet _ ->
           measurement.finish(Outcome.SATISFIED);
       default -> measurement.finish(Outcome.REFUSED);
     }
@@ -162,7 +169,7 @@ final class StreamWrite implements Write<StreamOutcome> {
 
   @Override
   public void onFailed(Renewals renewals) {
-    if (!method.equals(HttpMethod.DELETE)) {
+    if (isOfLifetime || !method.equals(HttpMethod.DELETE)) {
       renewals.renew(name);
     }
   }
@@ -173,10 +180,12 @@ final class StreamWrite implements Write<StreamOutcome> {
   }
 
   private String path() {
-    if (isCut) {
-      return StreamPath.STARTS + StreamName.toPath(name);
-    }
-    return position == null ? StreamPath.of(name) : position.path();
+    return position == null ? route() + StreamName.toPath(name) : position.path();
+  }
+
+  /** Returns the part of the path before the name, unless the request changes a position. */
+  private String route() {
+    return isCut ? StreamPath.STARTS : isOfLifetime ? StreamPath.LIFETIMES : StreamPath.PREFIX;
   }
 
   /** Returns the scheme and the host that the client has used; empty if it has named no host. */

@@ -94,7 +94,8 @@ public abstract class Exchange {
             : HttpVersion.HTTP_1_1;
     this.keepAlive = version.isKeepAliveDefault() && HttpUtil.isKeepAlive(request);
     // anywhere in the target, so that no spelling of a path shows a stream without a sandbox
-    this.isOfStream = request.uri().contains(StreamPath.PREFIX);
+    this.isOfStream =
+        request.uri().contains(StreamPath.PREFIX) || request.uri().contains(StreamPath.LIFETIMES);
   }
 
   /** Returns an exchange that has its response already, and discards the body. */

@@ -9,6 +9,7 @@ public final class StreamPath {
   public static final String PREFIX = "/v1/stream/";
   public static final String READERS = "/v1/readers/";
   public static final String STARTS = "/v1/starts/";
+  public static final String LIFETIMES = "/v1/lifetimes/";
   public static final String POLL = "/v1/poll";
   public static final String CLAIMS = "/v1/claims/";
   public static final String LEASES = "/v1/leases/";

@@ -82,6 +82,12 @@ public final class RouteTable {
           write("POST", "/v1/stream/{name}", APPEND, Label.STREAM_WRITE).with(Reach.STREAM),
           write("DELETE", "/v1/stream/{name}", APPEND, Label.STREAM_WRITE).with(Reach.STREAM),
           write("PUT", "/v1/starts/{name}", APPEND, Label.STREAM_WRITE).with(Reach.PREFIX),
+          write("PUT", "/v1/lifetimes/{name}", APPEND, Label.STREAM_WRITE)
+              .withBody(0)
+              .with(Reach.PREFIX),
+          write("DELETE", "/v1/lifetimes/{name}", APPEND, Label.STREAM_WRITE)
+              .withBody(0)
+              .with(Reach.PREFIX),
           route("POST", "/secondaries", JOIN, Label.ADMIN),
           route("DELETE", "/secondaries/{id}", OPERATE, Label.ADMIN),
           route("POST", "/trim", OPERATE, Label.ADMIN),

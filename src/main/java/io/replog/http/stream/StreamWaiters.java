@@ -56,7 +56,8 @@ public final class StreamWaiters implements StreamApi.Listener {
    * changes that it has missed.
    *
    * @param row what the reader knows
-   * @param wake called after an append, a cut, the closure or the end of the stream; must not block
+   * @param wake called after an append, a cut, a new lifetime, the closure or the end of the
+   *     stream; must not block
    */
   Waiter add(StreamRow row, Runnable wake) {
     Key key = new Key(row.name(), row.id());
@@ -178,7 +179,8 @@ public final class StreamWaiters implements StreamApi.Listener {
         isOver = true;
       } else if (now.end().n() > row.end().n()
           || (now.closed() && !row.closed())
-          || now.floor().n() > row.floor().n()) {
+          || now.floor().n() > row.floor().n()
+          || (now.anchor() > row.anchor() && !now.settings().equals(row.settings()))) {
         row = now.forReads();
       } else {
         return false;

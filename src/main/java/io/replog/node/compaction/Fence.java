@@ -3,12 +3,9 @@ package io.replog.node.compaction;
 import io.replog.config.CompactionMode;
 import io.replog.core.Refusal;
 import io.replog.node.membership.MasterContext;
-import io.replog.node.replicator.PeerSession;
 import io.replog.node.retention.Obstacle;
 import io.replog.node.stream.MasterLog;
-import io.replog.replication.PeerMessage.KeptStatus;
 import java.time.Duration;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,19 +92,8 @@ final class Fence {
 
   /** A node of 0.11.0 answers a list of messages with 410 once the log has holes. */
   private @Nullable Obstacle oldNode() {
-
-    for (PeerSession session : context.secondaries().all()) {
-      var link = session.link();
-      if (link.isPresent() && link.get().version() == null) {
-        return new Obstacle.OldVersion(session.node());
-      }
-    }
-    return holders.statuses().values().stream()
-        .map(KeptStatus::oldMaster)
-        .filter(Objects::nonNull)
-        .findFirst()
-        .map(Obstacle.OldVersion::new)
-        .orElse(null);
+    String node = context.oldNode();
+    return node == null ? null : new Obstacle.OldVersion(node);
   }
 
   private boolean isRequested() {

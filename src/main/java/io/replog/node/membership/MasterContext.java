@@ -14,6 +14,7 @@ import io.replog.node.evidence.EvidenceKeys;
 import io.replog.node.health.Health;
 import io.replog.node.health.OtherMasters;
 import io.replog.node.kept.KeptReplica;
+import io.replog.node.local.ChangedTtls;
 import io.replog.node.local.FaultGate;
 import io.replog.node.local.LocalHistory;
 import io.replog.node.local.LocalLog;
@@ -23,6 +24,7 @@ import io.replog.node.local.StoreSteps;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondarySessions;
+import io.replog.replication.PeerMessage.KeptStatus;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import java.time.Duration;
 import java.util.HashSet;
@@ -59,6 +61,7 @@ public final class MasterContext {
   private final OtherMasters otherMasters;
   private final KeptReplica kept;
   private final StoreSteps storeSteps;
+  private final ChangedTtls changedTtls;
   private @Nullable SecondarySessions secondaries;
   private ClusterView.@Nullable Active active;
   private long withoutMasterSinceNanos;
@@ -93,6 +96,8 @@ public final class MasterContext {
     this.missingSecondaries = new MissingSecondaries(this, loop.nanoTime());
     this.otherMasters = new OtherMasters(config.id(), config.detection(), loop::nanoTime);
     this.storeSteps = new StoreSteps(config, loop, localLog);
+    this.changedTtls = new ChangedTtls(config.detection().unhealthy(), loop::nanoTime);
+    var _ = localLog.streams().subscribe(changedTtls);
     this.kept =
         new KeptReplica(
             config,
@@ -112,6 +117,25 @@ public final class MasterContext {
   /** Outlives a standby's phase, which each attempt of a takeover replaces. */
   public StoreSteps storeSteps() {
     return storeSteps;
+  }
+
+  public ChangedTtls changedTtls() {
+    return changedTtls;
+  }
+
+  /** Returns a secondary or a standby that runs version 0.11.0, or null if none is connected. */
+  public @Nullable String oldNode() {
+    for (PeerSession session : secondaries().all()) {
+      var link = session.link();
+      if (link.isPresent() && link.get().version() == null) {
+        return session.node();
+      }
+    }
+    return kept.peerStatuses().stream()
+        .map(KeptStatus::oldMaster)
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(null);
   }
 
   public void secondaries(SecondarySessions known) {

@@ -1,8 +1,10 @@
 package io.replog.node.read;
 
 import io.replog.core.stream.StreamRow;
+import io.replog.core.stream.StreamTable;
 import io.replog.node.api.Node;
 import io.replog.node.api.Node.Cancellable;
+import io.replog.node.api.StreamApi;
 import io.replog.node.local.DeferredCancellation;
 import io.replog.node.local.NodeLoop;
 import io.replog.node.read.MasterCalls.Index;
@@ -61,6 +63,20 @@ public final class Renewals {
     this.node = node;
     this.loop = loop;
     this.master = master;
+    var _ =
+        node.streams()
+            .onChange(
+                new StreamApi.Listener() {
+                  @Override
+                  public void changed(StreamTable.Applied change) {
+                    if (change.after() != null && !live.isEmpty()) {
+                      follow(change.after());
+                    }
+                  }
+
+                  @Override
+                  public void reset() {}
+                });
   }
 
   /** Counts one use of a stream. {@link ReadIndex#read} does that itself. */
@@ -86,19 +102,16 @@ public final class Renewals {
   }
 
   /**
-   * Renews a stream until the result is closed.
+   * Renews a stream until the result is closed, by the TTL that it has at each moment.
    *
    * @param onLapse runs on the node's thread, now and then while {@link #hasLapsed}
    */
   public Cancellable keepAlive(StreamRow row, Runnable onLapse) {
-    if (ttlNanos(row) == 0) {
-      return () -> {};
-    }
     Key key = new Key(row.name(), row.id());
     DeferredCancellation handle = new DeferredCancellation();
     loop.execute(
         () -> {
-          LiveReads reads = live.computeIfAbsent(key, _ -> new LiveReads(row));
+          LiveReads reads = live.computeIfAbsent(key, _ -> new LiveReads(newest(row)));
           reads.onLapse.put(handle, onLapse);
           if (reads.onLapse.size() == 1) {
             repeat(reads);
@@ -131,7 +144,26 @@ public final class Renewals {
     }
   }
 
+  /** The lifetime may have changed since the reader has looked the stream up. */
+  private StreamRow newest(StreamRow known) {
+    StreamRow row = node.streams().row(known.name());
+    return row == null || row.id() != known.id() ? known : row.forReads();
+  }
+
+  /** Restarts the timer of the stream's live reads if its TTL has changed. */
+  private void follow(StreamRow row) {
+    LiveReads reads = live.get(new Key(row.name(), row.id()));
+    if (reads != null && ttlNanos(row) != ttlNanos(reads.row)) {
+      reads.row = row.forReads();
+      reads.timer.cancel();
+      reads.timer = loop.schedule(Duration.ZERO, () -> repeat(reads));
+    }
+  }
+
   private void repeat(LiveReads reads) {
+    if (ttlNanos(reads.row) == 0) {
+      return;
+    }
     count(reads.row);
     Duration period = Duration.ofNanos(ttlNanos(reads.row) / LIVE_RENEWALS_PER_TTL);
     reads.timer =
@@ -200,7 +232,7 @@ public final class Renewals {
 
   /** The live reads of one stream, which share a timer. */
   private static final class LiveReads {
-    final StreamRow row;
+    StreamRow row;
     final Map<Cancellable, Runnable> onLapse = new LinkedHashMap<>();
     NodeLoop.Timer timer = () -> {};
 

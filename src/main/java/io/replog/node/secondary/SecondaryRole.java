@@ -666,7 +666,7 @@ public final class SecondaryRole {
 
   /** The active master has no link to a standby, so it learns of an old one from here. */
   private void reportKeptFiles(KeptStatus status) {
-    String old = status.isFenced() ? null : peers.oldNode();
+    String old = peers.oldNode();
     for (IncomingLink peer : peers.all()) {
       // a master of 0.11.0 would take the name for a node without compaction
       send(peer, peer.link().peerVersion() == null ? status : status.withOldMaster(old));

@@ -46,7 +46,11 @@ final class StreamExpiry {
   private long confirmedMillis = -1;
   private boolean isConfirming;
   private long nextScanMillis;
-  private long lastExpiringCreation;
+  private long lastExpiringAnchor;
+
+  /** The entry of the last change of a lifetime. */
+  private long lastChange;
+
   private boolean isScanning;
   private boolean hasOverflowed;
   private boolean mayHaveExpiries = true;
@@ -75,7 +79,7 @@ final class StreamExpiry {
       nextScanMillis = uptimeMillis() + SCAN_INTERVAL_MILLIS;
       hasOverflowed = false;
       // a stream that is only in the overlay needs the next scan
-      mayHaveExpiries = applier.appliedSequence() < lastExpiringCreation;
+      mayHaveExpiries = applier.appliedSequence() < lastExpiringAnchor;
       scan();
     }
     run();
@@ -85,11 +89,17 @@ final class StreamExpiry {
   void onCreated(StreamRow row) {
     if (hasExpiry(row)) {
       mayHaveExpiries = true;
-      lastExpiringCreation = row.anchor();
+      lastExpiringAnchor = row.anchor();
       if (add(row)) {
         schedule();
       }
     }
+  }
+
+  /** Notes a change of the lifetime. An earlier timer may stay, because it only suggests. */
+  void onChanged(StreamRow row) {
+    lastChange = Math.max(lastChange, row.anchor());
+    onCreated(row);
   }
 
   /** The same scan finds the streams that need a record of the clock. */
@@ -144,9 +154,18 @@ final class StreamExpiry {
     long left =
         own.rulesAt(clock.millis()).millisUntilExpiry(row, context.loop().currentTimeMillis());
     Long ttl = row.settings().ttlSeconds();
-    return ttl == null || row.gone()
-        ? left
-        : clock.withGrace(left + uses.millisAfterRecorded(row), ttl, row.anchor());
+    if (ttl == null || row.gone()) {
+      return left;
+    }
+    long graced = clock.withGrace(left + uses.millisAfterRecorded(row), ttl, row.anchor());
+    return ttl == 0 ? graced : Math.max(graced, delayAfterChange(row));
+  }
+
+  /** The delay begins when the table has the change. Until then, the timer checks again. */
+  private long delayAfterChange(StreamRow row) {
+    return applier.appliedSequence() < Math.min(lastChange, row.anchor())
+        ? context.config().detection().heartbeat().toMillis()
+        : context.changedTtls().delayMillis(row.name());
   }
 
   /** The next tick does what the master cannot append now. */

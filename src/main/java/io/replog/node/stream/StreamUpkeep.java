@@ -114,6 +114,14 @@ final class StreamUpkeep {
     }
   }
 
+  /** Called when the change of a lifetime has got its sequence. */
+  void onLifetimeChanged(String name) {
+    StreamRow row = overlay.row(name);
+    if (row != null) {
+      expiry.onChanged(row);
+    }
+  }
+
   /** Forgets a stream whose deletion is committed, unless a new one has its name. */
   void onDeleted(String name) {
     StreamRow row = overlay.row(name);

@@ -1,5 +1,7 @@
 package io.replog.node.stream;
 
+import static java.util.Objects.requireNonNull;
+
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.Refusal;
@@ -10,6 +12,7 @@ import io.replog.core.stream.StreamFrame;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRequest.Create;
+import io.replog.core.stream.StreamRequest.SetLifetime;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamRules;
 import io.replog.history.ReadExecutor;
@@ -42,6 +45,9 @@ public final class StreamWrites {
 
   private static final Duration FENCE_PATIENCE = Duration.ofSeconds(10);
   private static final Duration FENCE_POLL = Duration.ofMillis(50);
+
+  /** A live read lasts up to a minute, so it cannot outlast this TTL, or a longer one. */
+  private static final long LEAST_TTL_BESIDE_OLD_NODES_SECONDS = 120;
 
   private final MasterContext context;
   private final MasterLog log;
@@ -198,7 +204,11 @@ public final class StreamWrites {
         switch (request.action()) {
           case Create create -> create.fork() == null ? name : create.fork().source();
           case StreamRequest.Delete _ -> null;
-          case StreamRequest.Append _, StreamRequest.StoreReader _, StreamRequest.Cut _ -> name;
+          case StreamRequest.Append _,
+              StreamRequest.StoreReader _,
+              StreamRequest.Cut _,
+              SetLifetime _ ->
+              name;
         };
     upkeep.onRequest(request);
     return admit(
@@ -329,6 +339,10 @@ public final class StreamWrites {
       boolean isMostlyProducers = table.producerBytes() > table.memoryBytes() / 2;
       return answerNow(new StreamOutcome.TableFull(limit, isMostlyProducers), onResult);
     }
+    StreamOutcome unsafe = conflictWithOldNode(request);
+    if (unsafe != null) {
+      return answerNow(unsafe, onResult);
+    }
     StreamOutcome success = write.outcome(); // the callback must not keep the frame in memory
     upkeep.uses().claimRoom();
     long first = log.nextSequence();
@@ -340,11 +354,33 @@ public final class StreamWrites {
     }
     if (hasSequence && request.action() instanceof Create) {
       upkeep.onCreated(request.name());
+    } else if (hasSequence && request.action() instanceof SetLifetime) {
+      upkeep.onLifetimeChanged(request.name());
     }
     return handle;
   }
 
-  /** Cuts and readers that exist may use the reserve, so that a worker can drain its stream. */
+  /** A live read on a node of 0.11.0 renews its stream by the TTL with which the read began. */
+  private @Nullable StreamOutcome conflictWithOldNode(StreamRequest request) {
+    if (!(request.action() instanceof SetLifetime(Long ttl, _, _))
+        || ttl == null
+        || ttl >= LEAST_TTL_BESIDE_OLD_NODES_SECONDS) {
+      return null;
+    }
+    Long before = requireNonNull(overlay.row(request.name())).settings().ttlSeconds();
+    String node = before != null && before <= ttl ? null : context.oldNode();
+    return node == null
+        ? null
+        : new StreamOutcome.Conflict(
+            ("%s runs version 0.11.0, whose live reads would miss a shorter TTL; upgrade that node,"
+                    + " or give a Stream-TTL of at least %d")
+                .formatted(node, LEAST_TTL_BESIDE_OLD_NODES_SECONDS));
+  }
+
+  /**
+   * Cuts and readers that exist may use the reserve, so that a worker can drain its stream. So may
+   * the end of an expiry, or the stream would be lost. A TTL may not, because it records a use.
+   */
   private @Nullable Refusal refusal(StreamRequest request, long frameBytes, long tableBytes) {
     if (overlay.isCrowded()) {
       return new Refusal.NotActive(
@@ -359,6 +395,7 @@ public final class StreamWrites {
     }
     return request.action() instanceof StreamRequest.Cut
             || (request.action() instanceof StreamRequest.StoreReader && tableBytes == 0)
+            || (request.action() instanceof SetLifetime lifetime && lifetime.ttlSeconds() == null)
         ? headroom.refusalWithinShare(frameBytes)
         : headroom.refusalOfStream(frameBytes, tableBytes);
   }

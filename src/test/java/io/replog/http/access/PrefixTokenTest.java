@@ -118,6 +118,8 @@ class PrefixTokenTest {
       assertThat(send(api, method, "/v1/readers/r/" + name).status()).as(method).isIn(400, 403);
     }
     assertThat(send(api, "POST", "/v1/leases/r/" + name).status()).isIn(400, 403);
+    var keep = api.request("/v1/lifetimes/" + name, "Authorization", "Bearer " + TOKEN).DELETE();
+    assertThat(api.send(keep.build()).status()).isIn(400, 403);
     var cut =
         api.request("/v1/starts/" + name, "Authorization", "Bearer " + TOKEN)
             .PUT(BodyPublishers.ofString("0000000000000001-00000001"));

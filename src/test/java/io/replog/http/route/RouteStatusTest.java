@@ -80,6 +80,7 @@ class RouteStatusTest {
       GET,HEAD,PUT,POST,DELETE /v1/stream/s 1
       GET,POST /v1/stream/other/s 1
       PUT /v1/starts/s -1 text/plain
+      PUT,DELETE /v1/lifetimes/s
       POST /v1/poll?wait=0 {"streams":{"s":"-1"}}
       GET /v1/streams
       GET,PUT,DELETE /v1/readers/r/s -1 text/plain

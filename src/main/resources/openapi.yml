@@ -480,16 +480,36 @@ paths:
     get:
       tags: [streams]
       operationId: listStreams
-      summary: List streams by name, with their sizes and readers
-      description: A token with a prefix gets only the streams that it reaches.
+      summary: List streams by name, with their sizes and readers, or watch them
+      description: >-
+        A token with a prefix gets only the streams that it reaches. A signed token needs a prefix within its claim
+        replog.list, and gets no readers.
       parameters:
         - {name: prefix, in: query, schema: {type: string}}
         - {name: after, in: query, description: The value of next in the last page, schema: {type: string}}
         - {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 1000, default: 100}}
+        - name: live
+          in: query
+          description: >-
+            Watch the streams. The prefix must be empty or end with a slash. Excludes after and limit. The event stream has the
+            item of each existing stream with its id, and without readers, skipped and remainingBytes. The event synced follows
+            that list once. After each change comes the event stream or deleted; changes that arrive together may give one event
+          schema: {type: string, enum: [sse]}
       responses:
         "200":
-          description: A page of about 1 MiB at most
+          description: A page of about 1 MiB at most, or the events of a watch
           content:
+            text/event-stream:
+              schema: {type: string}
+              example: |
+                event: stream
+                data:{"name":"chat/42","contentType":"application/json","appends":6,"bytes":812,"offset":"0000000000000006-27e6437b","closed":false,"id":"5f0c91d2"}
+
+                event: synced
+                data:{}
+
+                event: deleted
+                data:{"name":"chat/42"}
             application/json:
               schema: {$ref: "#/components/schemas/StreamList"}
               examples:
@@ -524,6 +544,22 @@ paths:
           in: query
           description: Begin with this many of the last appends. An offset other than -1 takes precedence
           schema: {type: integer, format: int64, minimum: 0}
+        - name: before
+          in: query
+          description: >-
+            With last, get one page of the appends that end at this offset, or at now. A page that reaches its size limit keeps
+            the newest ones. Only the page before the stream's oldest append is empty. Excludes offset, limit and live
+          schema: {type: string}
+        - name: limit
+          in: query
+          description: Get one page of at most this many appends. In a live read, it limits each page
+          schema: {type: integer, format: int64, minimum: 1}
+        - name: show
+          in: query
+          description: >-
+            Get one page as a JSON object with the stream's contentType and the array appends. Each append has the offset after
+            it, and its messages, or base64 for other types than JSON. Excludes live=sse
+          schema: {type: string, enum: [appends]}
         - name: live
           in: query
           description: Wait for the next append, or get server-sent events for 60 s
@@ -547,10 +583,11 @@ paths:
         "200":
           description: >-
             The appends after the offset, in the stream's content type. JSON messages form one array.
-            A read that is not live has all of them up to 8 MiB, with gzip on request. Any other response
+            Without live, before, limit and show, it has all of them up to 8 MiB, with gzip on request. Any other response
             has at most 4,000 appends and 1 MiB, but at least one append if there is any.
           headers: &position
             Stream-Next-Offset: {description: Where to continue, schema: {type: string}}
+            Replog-Start-Offset: {description: "The offset before the data, for the parameter before of the next older page", schema: {type: string}}
             Stream-Up-To-Date: {description: The stream has no more data now, schema: {type: string, enum: ["true"]}}
             Stream-Closed: {description: The stream will never have more data, schema: {type: string, enum: ["true"]}}
             Stream-Cursor: {description: For the parameter cursor of the next live read, schema: {type: string}}

@@ -8,6 +8,7 @@ import io.replog.node.api.Node;
 import io.replog.node.claim.ClaimLimits;
 import io.replog.node.claim.Claims;
 import io.replog.node.local.NodeLoop;
+import io.replog.node.read.ChangeJournal;
 import io.replog.node.read.IsolationWatch;
 import io.replog.node.read.MasterCalls;
 import io.replog.node.read.MasterContact;
@@ -46,6 +47,11 @@ public final class ReadFactory {
       ReadIndex readIndex,
       @Named(ReaderThreads.LONG_READERS) Executor longReaders) {
     return new Claims(node, loop.thread(), readIndex, longReaders, ClaimLimits.DEFAULT);
+  }
+
+  @Singleton
+  ChangeJournal changeJournal(Node node, @Named(ReaderThreads.READERS) Executor readers) {
+    return new ChangeJournal(node, readers, Runtime.getRuntime().maxMemory() / 64);
   }
 
   @Singleton

@@ -13,16 +13,30 @@ public sealed interface Scope {
   record Prefix(String prefix) implements Scope {}
 
   /**
-   * Only the data of the streams that a signed token lists.
+   * Only what the claims of a signed token name.
    *
    * @param read exact names, and prefixes that end with a slash
+   * @param list the prefixes that the token may list and watch; each ends with a slash
    * @param keyId identifies the secret that has signed the token
    */
-  record Signed(List<String> read, Instant expiry, String keyId) implements Scope {}
+  record Signed(List<String> read, List<String> list, Instant expiry, String keyId)
+      implements Scope {}
 
   /** Returns the scope of a line of the tokens file; its prefix is null for no limit. */
   static Scope of(@Nullable String prefix) {
     return prefix == null ? new All() : new Prefix(prefix);
+  }
+
+  /**
+   * Returns the prefix of those names under a wanted prefix that a list may show; null for none.
+   */
+  default @Nullable String listable(String wanted) {
+    return switch (this) {
+      case All() -> wanted;
+      case Prefix(String own) ->
+          wanted.startsWith(own) ? wanted : own.startsWith(wanted) ? own : null;
+      case Signed signed -> signed.list().stream().anyMatch(wanted::startsWith) ? wanted : null;
+    };
   }
 
   default boolean reaches(String stream) {

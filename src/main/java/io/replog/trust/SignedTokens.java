@@ -156,7 +156,7 @@ public final class SignedTokens {
         if (signature.verifySignature()) {
           JwtClaims claims = JwtClaims.parse(signature.getPayload());
           requireAudience(claims);
-          return new Scope.Signed(streams(claims), expiry(claims, now), key.id());
+          return scope(claims, now, key);
         }
       }
     } catch (JoseException | InvalidJwtException | ClassCastException _) {
@@ -176,25 +176,47 @@ public final class SignedTokens {
     }
   }
 
-  private static List<String> streams(JwtClaims claims) throws RejectedException {
+  private static Scope.Signed scope(JwtClaims claims, Instant now, Key key)
+      throws RejectedException {
     if (!(claims.getClaimValue(NAME) instanceof Map<?, ?> rights
-        && rights.get("read") instanceof List<?> items)) {
-      throw new RejectedException(
-          "needs the array replog.read, as in {\"replog\":{\"read\":[\"chats/42\"]}}");
+        && (rights.containsKey("read") || rights.containsKey("list")))) {
+      throw needsArray("read", "chats/42");
     }
-    List<String> read = new ArrayList<>();
+    return new Scope.Signed(
+        items(rights, "read"), items(rights, "list"), expiry(claims, now), key.id());
+  }
+
+  private static List<String> items(Map<?, ?> rights, String right) throws RejectedException {
+    boolean isList = right.equals("list");
+    if (!rights.containsKey(right)) {
+      return List.of();
+    }
+    if (!(rights.get(right) instanceof List<?> items)) {
+      throw needsArray(right, isList ? "chats/" : "chats/42");
+    }
+    List<String> names = new ArrayList<>();
     for (Object item : items) {
       if (!(item instanceof String name)
           || name.isEmpty()
           || name.startsWith("/")
-          || name.contains("*")) {
+          || name.contains("*")
+          || (isList && !name.endsWith("/"))) {
         throw new RejectedException(
-            "has an invalid replog.read[%d]; an item is a name such as chats/42 or a prefix such as chats/, without * or a leading /"
-                .formatted(read.size()));
+            "has an invalid replog.%s[%d]; an item is %s such as chats/, without * or a leading /"
+                .formatted(
+                    right,
+                    names.size(),
+                    isList ? "a prefix that ends with /," : "a name such as chats/42 or a prefix"));
       }
-      read.add(name);
+      names.add(name);
     }
-    return List.copyOf(read);
+    return List.copyOf(names);
+  }
+
+  private static RejectedException needsArray(String right, String example) {
+    return new RejectedException(
+        "needs the array replog.%s, as in {\"replog\":{\"%1$s\":[\"%s\"]}}"
+            .formatted(right, example));
   }
 
   private static Instant expiry(JwtClaims claims, Instant now) throws RejectedException {

@@ -1,7 +1,6 @@
 package io.replog.core.stream;
 
 import java.util.Arrays;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Consecutive appends of one stream in the {@link ReadCache}, in one array and in the form of a
@@ -39,8 +38,7 @@ final class CachedRun {
   /** The length of the stream's appends before this run. */
   private final long bytesBefore;
 
-  /** The offset before the first append; null while no read has checked its sum. */
-  @Nullable Offset startOffset;
+  private final Offset startOffset;
 
   /** The run is void once the log begins after this sequence. */
   long validUpTo = Long.MAX_VALUE;
@@ -52,9 +50,10 @@ final class CachedRun {
   private int[] index = {};
   private int count;
 
-  CachedRun(StreamRow row, long before, long bytesBefore) {
+  CachedRun(StreamRow row, Offset before, long bytesBefore) {
+    this.startOffset = before;
     this.bytesBefore = bytesBefore;
-    this.start = Place.of(row, before);
+    this.start = Place.of(row, before.n());
     this.separator = row.isJson() ? 1 : 0;
   }
 
@@ -92,7 +91,7 @@ final class CachedRun {
     index = Arrays.copyOf(index, 2 * count);
   }
 
-  @Nullable Offset offset(long n) {
+  Offset offset(long n) {
     return n == start.n() ? startOffset : new Offset(n, index[2 * (int) (n - start.n()) - 1]);
   }
 

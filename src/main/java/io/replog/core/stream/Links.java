@@ -71,6 +71,7 @@ public final class Links<E extends Exception> {
    * Consecutive appends.
    *
    * @param appends the data of each; {@link StreamBody#join} makes a response of them
+   * @param start the offset before the first one
    * @param next the offset after the last one, which is the row's end if no more follow
    * @param bytesUpToNext the length of all appends of the stream before that offset
    * @param ends the offset after each append
@@ -79,11 +80,16 @@ public final class Links<E extends Exception> {
    */
   public record Page(
       List<byte[]> appends,
+      Offset start,
       Offset next,
       long bytesUpToNext,
       List<Offset> ends,
       long firstSequence,
-      long lastSequence) {}
+      long lastSequence) {
+    private static Page empty(Offset at, long bytesUpToThere) {
+      return new Page(List.of(), at, at, bytesUpToThere, List.of(), 0, 0);
+    }
+  }
 
   /**
    * What a fork takes from its source.
@@ -98,10 +104,20 @@ public final class Links<E extends Exception> {
   /** An append without its body, which may be large. */
   private record Header(long bytes, List<Long> links) {}
 
-  private record Loaded(Append append, StreamBody body) {}
+  private record Loaded(Append append, StreamBody body) {
+    /** Returns the offset before this append. The append before it may be gone. */
+    Offset start() {
+      return new Offset(append.end().n() - 1, body.sumBefore(append.end().sum()));
+    }
+  }
 
   /** Consecutive appends, the newest first. */
-  private record Run(List<byte[]> appends, List<Offset> ends) {}
+  private record Run(List<byte[]> appends, List<Offset> ends) {
+    void add(Loaded older) {
+      appends.add(older.body().data());
+      ends.add(older.append().end());
+    }
+  }
 
   private final StreamRow row;
   private final Floor floor;
@@ -148,10 +164,38 @@ public final class Links<E extends Exception> {
     long n = Math.max(links.floor.n(), row.end().n() - last) + 1;
     Loaded first = links.oldestFrom(n);
     long found = first == null ? row.end().n() + 1 : first.append().end().n();
-    if (found > n && !row.settings().trimmedWithLog() && row.settings().caps().isNone()) {
+    if (found > n && !links.mayLack(n)) {
       throw links.goneBefore(first);
     }
     return links.page(first, maxAppends, maxBytes);
+  }
+
+  /**
+   * Reads the appends that end at an offset. A page that reaches a limit keeps the newest ones. It
+   * is empty only if the stream begins at the offset, or if {@code maxAppends} is 0.
+   */
+  public static <E extends Exception> Page pageBefore(
+      StreamRow row, Offset end, int maxAppends, long maxBytes, Lookup<E> log)
+      throws UnreadableStreamException, E {
+    Links<E> links = new Links<>(row, log);
+    if (end.equals(Offset.BEGINNING)) {
+      return Page.empty(end, 0);
+    } else if (maxAppends > 0 && end.n() > 0 && end.n() <= row.end().n()) {
+      try {
+        Loaded newest = links.loadFirst(end.n());
+        if (!newest.append().end().equals(end)) {
+          throw ofOtherData(end);
+        }
+        return links.backFrom(newest, maxAppends, maxBytes);
+      } catch (UnreadableStreamException e) {
+        if (e.reason() != Reason.TRIMMED || !links.mayLack(end.n())) {
+          throw e;
+        }
+      }
+    }
+    Page after = page(row, end, 1, 0, log); // only the next append can confirm the offset
+    long ownBytes = after.appends().isEmpty() ? 0 : after.appends().getFirst().length;
+    return Page.empty(end, after.bytesUpToNext() - ownBytes);
   }
 
   /**
@@ -195,11 +239,65 @@ public final class Links<E extends Exception> {
     return new Links<>(row, log).find(n);
   }
 
+  /** Returns whether it is no loss if append {@code n} is gone. */
+  private boolean mayLack(long n) {
+    return n <= floor.n() || row.settings().trimmedWithLog() || !row.settings().caps().isNone();
+  }
+
+  /** The page begins after an append that is gone. The read of the next page reports a loss. */
+  private Page backFrom(Loaded newest, int maxAppends, long maxBytes)
+      throws UnreadableStreamException, E {
+    Offset end = newest.append().end();
+    long lastSequence = find(end.n());
+    Run run = new Run(new ArrayList<>(), new ArrayList<>());
+    Loaded oldest = newest;
+    long sequence = lastSequence;
+    long room = maxBytes;
+    for (long n = end.n() - 1; ; n--) {
+      run.add(oldest);
+      room -= oldest.body().length();
+      int count = run.ends().size();
+      if (n == 0
+          || count == maxAppends
+          || (count % FAR_APPENDS == 0 && isSlow(sequence, lastSequence))) {
+        break;
+      }
+      long earlier = oldest.append().links().getFirst();
+      try {
+        Append append = append(earlier, n);
+        if ((long) append.parts() * StreamBody.MAX_PART_BYTES + append.text().remaining() > room) {
+          break;
+        }
+        oldest = withParts(append, earlier, n);
+        sequence = earlier;
+      } catch (UnreadableStreamException e) {
+        if (e.reason() != Reason.TRIMMED) {
+          throw e;
+        }
+        break;
+      }
+    }
+    return new Page(
+        run.appends().reversed(),
+        oldest.start(),
+        end,
+        newest.append().bytes(),
+        run.ends().reversed(),
+        sequence - oldest.append().parts(),
+        lastSequence);
+  }
+
+  /** Returns whether a page between two entries has taken long enough, or is spread too far. */
+  private boolean isSlow(long from, long to) throws E {
+    BooleanSupplier deadline = log.deadline();
+    return (deadline != null && deadline.getAsBoolean()) || log.nearUpTo(from) < to;
+  }
+
   /** A page ends before an append that is gone. */
   private Page page(@Nullable Loaded first, int maxAppends, long maxBytes)
       throws UnreadableStreamException, E {
     if (first == null) {
-      return new Page(List.of(), row.end(), row.tail().bytes(), List.of(), 0, 0);
+      return Page.empty(row.end(), row.tail().bytes());
     }
     int count = maxAppends;
     while (true) {
@@ -250,7 +348,8 @@ public final class Links<E extends Exception> {
     }
     long bytes = reached == before + 1 ? first.append().bytes() : bytesUpTo(reached);
     long firstSequence = find(before + 1) - first.append().parts();
-    return new Page(appends, ends.getLast(), bytes, ends, firstSequence, find(reached));
+    return new Page(
+        appends, first.start(), ends.getLast(), bytes, ends, firstSequence, find(reached));
   }
 
   /**
@@ -270,8 +369,7 @@ public final class Links<E extends Exception> {
       if (n == last) {
         headers.put(n, new Header(loaded.append().bytes(), loaded.append().links()));
       }
-      run.appends().add(loaded.body().data());
-      run.ends().add(loaded.append().end());
+      run.add(loaded);
       sequence = loaded.append().links().getFirst();
     }
     return run;
@@ -322,11 +420,15 @@ public final class Links<E extends Exception> {
             ? offset.equals(row.end())
             : next.body().sumAfter(offset.sum()) == next.append().end().sum();
     if (!matches && !offset.equals(Offset.BEGINNING)) {
-      throw new UnreadableStreamException(
-          Reason.WRONG_OFFSET,
-          "the offset " + offset + " belongs to other data: the stream was recreated or restored");
+      throw ofOtherData(offset);
     }
     return next;
+  }
+
+  private static UnreadableStreamException ofOtherData(Offset offset) {
+    return new UnreadableStreamException(
+        Reason.WRONG_OFFSET,
+        "the offset " + offset + " belongs to other data: the stream was recreated or restored");
   }
 
   /**
@@ -348,8 +450,7 @@ public final class Links<E extends Exception> {
 
   /** Reports a loss that ends before an append, or at the row's end if there is none. */
   private UnreadableStreamException goneBefore(@Nullable Loaded next) {
-    Offset end = next == null ? row.end() : next.append().end();
-    return gone(next == null ? end : new Offset(end.n() - 1, next.body().sumBefore(end.sum())));
+    return gone(next == null ? row.end() : next.start());
   }
 
   private UnreadableStreamException gone(@Nullable Offset resume) {

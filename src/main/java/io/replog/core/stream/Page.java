@@ -1,28 +1,73 @@
 package io.replog.core.stream;
 
+import java.util.ArrayList;
 import java.util.List;
 
 /**
  * Consecutive appends of a stream.
  *
  * @param body the appends as a response has them; readers share the array
+ * @param start the offset before them
  * @param next the offset after them
  * @param bytesUpToNext the length of all appends of the stream before that offset
  * @param reached a sequence at or before that of the last append
  * @param isFromArchive whether the read of this page has needed the archive
+ * @param items the single appends; empty unless the page is {@link #itemized}
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared or changed
 public record Page(
     byte[] body,
     int appends,
+    Offset start,
     Offset next,
     long bytesUpToNext,
     long reached,
-    boolean isFromArchive) {
+    boolean isFromArchive,
+    List<Item> items) {
+
+  /** One append: the offset after it, and its place in the body. */
+  public record Item(Offset end, int from, int length) {}
+
   /** Returns the empty page at the end of a stream. */
   public static Page atEnd(StreamRow row) {
     return new Page(
-        StreamBody.join(List.of(), row.isJson()), 0, row.end(), row.tail().bytes(), 0, false);
+        StreamBody.join(List.of(), row.isJson()),
+        0,
+        row.end(),
+        row.end(),
+        row.tail().bytes(),
+        0,
+        false,
+        List.of());
+  }
+
+  /** Joins the appends that a read of the log has found. */
+  static Page joined(Links.Page read, boolean isJson, boolean isFromArchive) {
+    return of(read, isJson, isFromArchive, List.of());
+  }
+
+  /** Like {@link #joined}, and keeps the bounds of each append. */
+  public static Page itemized(Links.Page read, boolean isJson, boolean isFromArchive) {
+    List<Item> items = new ArrayList<>(read.appends().size());
+    int at = 0;
+    for (byte[] data : read.appends()) {
+      at += isJson ? 1 : 0; // the bracket or a comma
+      items.add(new Item(read.ends().get(items.size()), at, data.length));
+      at += data.length;
+    }
+    return of(read, isJson, isFromArchive, items);
+  }
+
+  private static Page of(Links.Page read, boolean isJson, boolean isFromArchive, List<Item> items) {
+    return new Page(
+        StreamBody.join(read.appends(), isJson),
+        read.appends().size(),
+        read.start(),
+        read.next(),
+        read.bytesUpToNext(),
+        read.lastSequence(),
+        isFromArchive,
+        items);
   }
 
   public boolean isEmpty() {

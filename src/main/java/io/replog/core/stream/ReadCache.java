@@ -1,7 +1,5 @@
 package io.replog.core.stream;
 
-import static java.util.Objects.requireNonNull;
-
 import io.replog.core.stream.CachedRun.Place;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -47,6 +45,15 @@ public final class ReadCache {
         oldestAfter++;
       }
       return before == 0 ? row.tail().first() : row.tail().frontier().get(oldestAfter);
+    }
+
+    /** Reads the page from the log, past the cache. */
+    public <E extends Exception> Links.Page readFrom(Links.Lookup<E> log)
+        throws UnreadableStreamException, E {
+      Offset at = checked();
+      return at == null
+          ? Links.lastPage(row, row.end().n() - before(), maxAppends, maxBytes, log)
+          : Links.page(row, at, maxAppends, maxBytes, log);
     }
 
     /** Returns the offset whose sum must match the stream, or null. */
@@ -121,28 +128,16 @@ public final class ReadCache {
       }
       resetsBefore = resets;
     }
-    StreamRow row = request.row();
-    Offset from = request.checked();
     long logStart = firstSequence.getAsLong();
-    long last = row.end().n() - request.before();
-    Links.Page page =
-        from == null
-            ? Links.lastPage(row, last, request.maxAppends(), request.maxBytes(), log)
-            : Links.page(row, from, request.maxAppends(), request.maxBytes(), log);
-    byte[] body = StreamBody.join(page.appends(), row.isJson());
+    Links.Page read = request.readFrom(log);
+    Page page = Page.joined(read, request.row().isJson(), log.usesArchive());
     synchronized (this) {
-      if (resets == resetsBefore && !page.appends().isEmpty()) {
+      if (resets == resetsBefore && !page.isEmpty()) {
         misses++;
-        offer(request, page, body.length, logStart);
+        offer(request, read, page.body().length, logStart);
       }
     }
-    return new Page(
-        body,
-        page.appends().size(),
-        page.next(),
-        page.bytesUpToNext(),
-        page.lastSequence(),
-        log.usesArchive());
+    return page;
   }
 
   /** Takes each change of the table, before any reader learns of it. */
@@ -225,7 +220,15 @@ public final class ReadCache {
       body[at] = ']';
     }
     CachedRun last = found.getLast();
-    return new Page(body, count, requireNonNull(last.offset(to)), last.bytesUpTo(to), 0, false);
+    return new Page(
+        body,
+        count,
+        found.getFirst().offset(from),
+        last.offset(to),
+        last.bytesUpTo(to),
+        0,
+        false,
+        List.of());
   }
 
   /**
@@ -241,7 +244,7 @@ public final class ReadCache {
         && length <= Math.min(MAX_PAGE_BYTES, limit / 4)
         && (bytes <= limit / 2
             || turnedAway.repeats(Place.of(row, request.before()), length, limit))) {
-      store(row, request.checked(), page, Math.max(page.firstSequence(), logStart));
+      store(row, page, Math.max(page.firstSequence(), logStart));
     }
     if (page.next().equals(row.end())) {
       follow(row);
@@ -250,15 +253,15 @@ public final class ReadCache {
   }
 
   /** Adds the appends of a page that the cache lacks. */
-  private void store(StreamRow row, @Nullable Offset from, Links.Page page, long validUpTo) {
+  private void store(StreamRow row, Links.Page page, long validUpTo) {
     List<byte[]> appends = page.appends();
-    long before = page.next().n() - appends.size();
+    long before = page.start().n();
     long bytesBefore = page.bytesUpToNext() - appends.stream().mapToLong(data -> data.length).sum();
     for (long n = before; n < page.next().n(); ) {
       int i = (int) (n - before);
       CachedRun run = runAtOrBefore(row, n);
       if (run == null || run.end() <= n) {
-        run = begin(row, n, bytesBefore);
+        run = begin(row, i == 0 ? page.start() : page.ends().get(i - 1), bytesBefore);
         var later = runs.subMap(Place.of(row, n + 1), Place.of(row, page.next().n()));
         long gapEnd = later.isEmpty() ? page.next().n() : later.firstKey().n();
         bytes -= run.memoryBytes();
@@ -268,9 +271,6 @@ public final class ReadCache {
         run.shrink();
         run.validUpTo = validUpTo;
         bytes += run.memoryBytes();
-      }
-      if (run.start.n() == n && run.startOffset == null) {
-        run.startOffset = i == 0 ? from : page.ends().get(i - 1);
       }
       touch(run);
       n = run.end();
@@ -285,8 +285,7 @@ public final class ReadCache {
     }
     CachedRun newest = runAtOrBefore(row, Long.MAX_VALUE);
     if (newest == null || newest.end() < row.end().n()) {
-      newest = begin(row, row.end().n(), row.tail().bytes());
-      newest.startOffset = row.end();
+      newest = begin(row, row.end(), row.tail().bytes());
     }
     touch(newest);
   }
@@ -302,8 +301,7 @@ public final class ReadCache {
       if (!run.wasRead) {
         return;
       }
-      run = begin(row, from.n(), before.bytes());
-      run.startOffset = from;
+      run = begin(row, from, before.bytes());
     }
     byte[] data;
     try {
@@ -333,10 +331,10 @@ public final class ReadCache {
   }
 
   /** Returns the empty run at a position, which it adds if necessary. */
-  private CachedRun begin(StreamRow row, long n, long bytesBefore) {
-    CachedRun run = runs.get(Place.of(row, n));
+  private CachedRun begin(StreamRow row, Offset at, long bytesBefore) {
+    CachedRun run = runs.get(Place.of(row, at.n()));
     if (run == null) {
-      run = new CachedRun(row, n, bytesBefore);
+      run = new CachedRun(row, at, bytesBefore);
       runs.put(run.start, run);
       byLastRead.add(run);
       bytes += run.memoryBytes();

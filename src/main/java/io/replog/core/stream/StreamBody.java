@@ -21,6 +21,7 @@ public final class StreamBody {
   public static final StreamBody EMPTY = new StreamBody(List.of(), false);
 
   private static final int CRC32C_POLYNOMIAL = 0x82f63b78;
+  private static final int INVERSE_OF_X = (CRC32C_POLYNOMIAL << 1) | 1;
 
   private final List<ByteBuffer> parts;
   private final boolean base64;
@@ -134,23 +135,29 @@ public final class StreamBody {
     return (int) crc.getValue();
   }
 
-  /** Inverts {@link #sumAfter} by running the CRC backwards, for the offset after a lost append. */
+  /**
+   * Inverts {@link #sumAfter}. A CRC is linear: each bit of input multiplies the share of the
+   * previous sum by x, modulo the CRC's polynomial. So a division by a power of x restores that
+   * sum.
+   */
   int sumBefore(int sum) {
-    int crc = ~sum;
-    for (ByteBuffer part : parts.reversed()) {
-      for (int i = part.limit() - 1; i >= part.position(); i--) {
-        crc = unshift(crc, Byte.SIZE) ^ Byte.toUnsignedInt(part.get(i));
-      }
+    int share = sum ^ sumAfter(0);
+    int factor = INVERSE_OF_X;
+    for (long bits = Integer.SIZE + (long) Byte.SIZE * storedBytes(); bits > 0; bits >>= 1) {
+      share = (bits & 1) == 0 ? share : multiply(share, factor);
+      factor = multiply(factor, factor);
     }
-    return Integer.reverseBytes(~unshift(crc, Integer.SIZE));
+    return Integer.reverseBytes(share);
   }
 
-  private static int unshift(int crc, int bits) {
-    int before = crc;
-    for (int i = 0; i < bits; i++) {
-      before = before < 0 ? ((before ^ CRC32C_POLYNOMIAL) << 1) | 1 : before << 1;
+  /** Multiplies two polynomials modulo that of the CRC. The highest bit stands for x⁰. */
+  private static int multiply(int one, int other) {
+    int product = 0;
+    for (int bits = one, term = other; bits != 0; bits <<= 1) {
+      product ^= bits < 0 ? term : 0;
+      term = (term >>> 1) ^ ((term & 1) == 0 ? 0 : CRC32C_POLYNOMIAL);
     }
-    return before;
+    return product;
   }
 
   List<ByteBuffer> parts() {

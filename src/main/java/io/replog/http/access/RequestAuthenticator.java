@@ -209,6 +209,16 @@ public final class RequestAuthenticator {
     }
   }
 
+  /** Returns the 403 for a prefix that is not {@link Scope#listable}. */
+  public static Problem mayNotList(Caller caller) {
+    return new Problem(
+        Kind.FORBIDDEN,
+        caller.scope() instanceof Scope.Signed
+            ? "a signed token may only list and watch a prefix that begins with an item of its"
+                + " claim replog.list; replog.read does not allow that"
+            : Objects.requireNonNull(limit(caller)));
+  }
+
   /** Returns what limits a caller beside its role, or null. */
   private static @Nullable String limit(Caller caller) {
     return switch (caller.scope()) {

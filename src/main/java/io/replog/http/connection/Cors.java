@@ -22,7 +22,8 @@ public final class Cors {
           + ", ETag, Stream-Next-Offset, Stream-Up-To-Date, Stream-Closed, Stream-Cursor,"
           + " Stream-TTL, Stream-Expires-At, Stream-SSE-Data-Encoding, Producer-Epoch,"
           + " Producer-Seq, Producer-Expected-Seq, Producer-Received-Seq, Replog-Skipped,"
-          + " Replog-Max-Appends, Replog-Max-Bytes, Replog-Max-Age, Replog-Receipt";
+          + " Replog-Max-Appends, Replog-Max-Bytes, Replog-Max-Age, Replog-Receipt,"
+          + " Replog-Start-Offset";
 
   // Netty copies an AsciiString as a whole, and a String character by character.
   private static final AsciiString SANDBOX = AsciiString.cached("sandbox");

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * any status but 200, and reconnects after a stream has ended. Its standard makes it send {@code
  * Cache-Control: no-cache}. Other clients keep the 503, which tells them the cause.
  */
-@ServerFilter({"/messages", "/cluster/events"})
+@ServerFilter({"/messages", "/cluster/events", "/v1/streams"})
 public final class EventSourceRetry {
   /** The pause is random, so that rejected clients do not come back together. */
   private static final int MIN_RETRY_MILLIS = 1000;

@@ -46,7 +46,7 @@ public final class RouteTable {
           route("POST", "/v1/poll", READ, Label.FOLLOW)
               .withBody(POLL_BYTES)
               .with(Reach.PREFIX_OR_SIGNED),
-          route("GET", "/v1/streams", READ, Label.STATUS).with(Reach.PREFIX),
+          route("GET", "/v1/streams", READ, Label.STATUS).with(Reach.PREFIX_OR_SIGNED),
           route("GET", "/v1/readers/{reader}/{name}", READ, Label.POSITION).with(Reach.POSITION),
           route("GET", "/v1/pools", READ, Label.STATUS).with(Reach.PREFIX),
           route("GET", "/v1/pools/{reader}", READ, Label.STATUS).with(Reach.PREFIX),

@@ -5,6 +5,8 @@ import io.micronaut.http.HttpResponse;
 import io.micronaut.http.MediaType;
 import io.micronaut.http.MutableHttpResponse;
 import io.replog.core.stream.Offset;
+import io.replog.core.stream.Page;
+import io.replog.core.stream.StreamRow;
 import io.replog.http.problem.Json;
 import io.replog.http.problem.Problem;
 import io.replog.http.read.ListResponses;
@@ -16,7 +18,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Makes the responses of polls and claims, in which a page is a JSON object. */
+/**
+ * Makes the responses of polls, claims and {@code show=appends}, in which a page is a JSON object.
+ */
 final class JsonPages {
   private JsonPages() {}
 
@@ -37,6 +41,31 @@ final class JsonPages {
     return body.sendWith(head().header("Vary", "Accept-Encoding"), mayCompress);
   }
 
+  /** Makes an itemized page the whole body, with the offset of each append. */
+  static void addAppends(StreamRow row, Page page, PageBody body) {
+    body.add("{\"contentType\":");
+    body.add(ByteBuffer.wrap(Json.bytes(json -> json.writeString(row.settings().contentType()))));
+    body.add(",\"appends\":[");
+    boolean isJson = row.isJson();
+    String separator = "";
+    for (Page.Item item : page.items()) {
+      ByteBuffer data = ByteBuffer.wrap(page.body(), item.from(), item.length());
+      body.add(
+          separator
+              + "{\"offset\":\""
+              + item.end()
+              + (isJson ? "\",\"messages\":[" : "\",\"base64\":\""));
+      if (isJson) {
+        body.add(data);
+      } else {
+        body.addBase64(data);
+      }
+      body.add(isJson ? "]}" : "\"}");
+      separator = ",";
+    }
+    body.add("]}");
+  }
+
   private static MutableHttpResponse<?> head() {
     return ListResponses.uncached(HttpResponse.ok().contentType(MediaType.APPLICATION_JSON));
   }
@@ -52,7 +81,7 @@ final class JsonPages {
       }
       case Data data -> {
         body.add(",\"base64\":\"");
-        body.addBase64(data.page().body());
+        body.addBase64(ByteBuffer.wrap(data.page().body()));
         body.add("\"");
       }
       case Refused _ -> {}
@@ -68,7 +97,7 @@ final class JsonPages {
         "from",
         switch (result.from()) {
           case Start.At(Offset at) -> at.equals(Offset.BEGINNING) ? "-1" : at.toString();
-          case Start.Last _ -> "now";
+          case Start.Last _, Start.Before _ -> "now";
         });
     switch (result) {
       case Data data -> {

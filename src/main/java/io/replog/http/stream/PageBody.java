@@ -81,9 +81,9 @@ final class PageBody implements ChunkSource {
     queuedBytes += bytes.remaining();
   }
 
-  void addBase64(byte[] bytes) {
-    pieces.add(new Piece(ByteBuffer.wrap(bytes), true));
-    queuedBytes += Math.ceilDiv(bytes.length, 3) * 4;
+  void addBase64(ByteBuffer bytes) {
+    pieces.add(new Piece(bytes, true));
+    queuedBytes += Math.ceilDiv(bytes.remaining(), 3) * 4;
   }
 
   /** Makes the pages of a read the whole body, as if they were one. */

@@ -51,10 +51,15 @@ final class PageLoader implements Cancellable {
   private final StreamPages pages;
   private final Share memory;
   private final ClientConnection client;
+  private final boolean isItemized;
   private final AtomicLong heldBytes = new AtomicLong();
   private volatile boolean isClosed;
 
-  PageLoader(StreamPages pages, Share memory, ClientConnection client) {
+  /**
+   * @param isItemized whether the pages need {@link Page#items}
+   */
+  PageLoader(StreamPages pages, Share memory, ClientConnection client, boolean isItemized) {
+    this.isItemized = isItemized;
     this.pages = pages;
     this.memory = memory;
     this.client = client;
@@ -81,12 +86,17 @@ final class PageLoader implements Cancellable {
   /** Completes on any thread; perhaps never, once the loader is closed. */
   CompletableFuture<Page> load(StreamRow row, Start from, int maxAppends) {
     return attempt(
-        () -> pages.read(row, from, maxAppends, maxPageBytes(), this::reserve, () -> !isClosed), 0);
+        () ->
+            pages.read(
+                row, from, maxAppends, maxPageBytes(), isItemized, this::reserve, () -> !isClosed),
+        0);
   }
 
   /** See {@link StreamPages#readShared}. */
   CompletableFuture<Page> loadShared(StreamRow row, Offset from) {
-    return attempt(() -> pages.readShared(row, from, this::reserve), 0);
+    return isItemized
+        ? load(row, new Start.At(from), Links.PAGE_APPENDS)
+        : attempt(() -> pages.readShared(row, from, this::reserve), 0);
   }
 
   /** See {@link StreamPages#check}. */

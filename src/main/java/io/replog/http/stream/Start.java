@@ -14,6 +14,18 @@ sealed interface Start {
   /** So many appends before the end, which only a confirmed row tells. */
   record Last(long appends) implements Start {}
 
+  /** Up to so many appends before a position, at which the page ends. */
+  record Before(long appends, Start end) implements Start {}
+
+  /** Returns whether the position depends on the stream's end. */
+  default boolean needsEnd() {
+    return switch (this) {
+      case At _ -> false;
+      case Last _ -> true;
+      case Before(_, Start end) -> end.needsEnd();
+    };
+  }
+
   /**
    * Parses an offset, {@code -1} or {@code now}.
    *

@@ -6,6 +6,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamSettings;
+import io.replog.core.stream.StreamSummary;
 import io.replog.http.problem.Json;
 import java.io.IOException;
 import java.time.Instant;
@@ -28,6 +29,7 @@ final class StreamList {
   private record Listed(StreamRow row, List<StreamRow.Reader> readers) {}
 
   private final List<Listed> kept = new ArrayList<>();
+  private final boolean showsReaders;
   private long keptBytes;
 
   /** The last name of this page, or null if no page follows. */
@@ -36,7 +38,8 @@ final class StreamList {
   /**
    * @param rows sorted by name
    */
-  StreamList(Iterator<StreamRow> rows, int limit) {
+  StreamList(Iterator<StreamRow> rows, int limit, boolean showsReaders) {
+    this.showsReaders = showsReaders;
     while (next == null && rows.hasNext()) {
       StreamRow row = rows.next();
       int bytes = Json.bytes(json -> write(json, row, row.readers(), Remainder.atMost(row))).length;
@@ -81,17 +84,30 @@ final class StreamList {
         });
   }
 
-  private static void write(
+  private void write(
       JsonGenerator json, StreamRow row, List<StreamRow.Reader> readers, Remainder left)
       throws IOException {
-    StreamSettings settings = row.settings();
     json.writeStartObject();
-    json.writeStringField("name", row.name());
+    writeFields(json, StreamSummary.of(row));
+    if (left.skipped() > 0) {
+      json.writeNumberField("skipped", left.skipped());
+      json.writeNumberField("remainingBytes", left.bytes());
+    }
+    if (showsReaders) {
+      writeReaders(json, row, readers, left);
+    }
+    json.writeEndObject();
+  }
+
+  /** Writes the members that a list and a watch have in common. */
+  static void writeFields(JsonGenerator json, StreamSummary stream) throws IOException {
+    StreamSettings settings = stream.settings();
+    json.writeStringField("name", stream.name());
     json.writeStringField("contentType", settings.contentType());
-    json.writeNumberField("appends", row.end().n());
-    json.writeNumberField("bytes", row.tail().bytes());
-    json.writeStringField("offset", row.end().toString());
-    json.writeBooleanField("closed", row.closed());
+    json.writeNumberField("appends", stream.end().n());
+    json.writeNumberField("bytes", stream.bytes());
+    json.writeStringField("offset", stream.end().toString());
+    json.writeBooleanField("closed", stream.closed());
     if (settings.ttlSeconds() != null) {
       json.writeNumberField("ttlSeconds", settings.ttlSeconds());
     }
@@ -105,10 +121,11 @@ final class StreamList {
     writeCap(json, "maxAppends", settings.caps().appends());
     writeCap(json, "maxBytes", settings.caps().bytes());
     writeCap(json, "maxAgeSeconds", settings.caps().seconds());
-    if (left.skipped() > 0) {
-      json.writeNumberField("skipped", left.skipped());
-      json.writeNumberField("remainingBytes", left.bytes());
-    }
+  }
+
+  private static void writeReaders(
+      JsonGenerator json, StreamRow row, List<StreamRow.Reader> readers, Remainder left)
+      throws IOException {
     json.writeArrayFieldStart("readers");
     for (StreamRow.Reader reader : readers) {
       Offset offset = requireNonNull(reader.offset());
@@ -123,7 +140,6 @@ final class StreamList {
       json.writeEndObject();
     }
     json.writeEndArray();
-    json.writeEndObject();
   }
 
   private static void writeCap(JsonGenerator json, String name, long cap) throws IOException {

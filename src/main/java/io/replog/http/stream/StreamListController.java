@@ -9,6 +9,7 @@ import io.micronaut.http.annotation.Produces;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
+import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.read.Doubts;
 import io.replog.http.read.ListResponses;
@@ -20,14 +21,15 @@ import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.MemoryBudget.Share;
 import io.replog.http.response.ReaderThreads;
-import io.replog.http.settings.HttpSettings;
+import io.replog.node.read.ChangeJournal;
 import io.replog.node.read.Doubt;
 import io.replog.node.read.ReadIndex;
 import io.replog.node.read.View;
-import io.replog.trust.Caller;
 import io.replog.trust.Scope;
 import jakarta.inject.Named;
 import java.time.Duration;
+import java.util.Collections;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
@@ -35,14 +37,19 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
-/** Serves what the table of streams knows: the list of streams, and the positions of readers. */
+/**
+ * Serves what the table of streams knows: the list of streams, its watch, and the positions of
+ * readers.
+ */
 @Controller("/v1")
 final class StreamListController {
   private static final int DEFAULT_LIMIT = 100;
   private static final int MAX_LIMIT = 1000;
 
+  private final StreamReads reads;
+  private final ChangeJournal journal;
   private final ReadIndex readIndex;
   private final ReadableLog log;
   private final BufferedResponses buffered;
@@ -50,32 +57,45 @@ final class StreamListController {
   private final Executor lists;
 
   StreamListController(
-      ReadIndex readIndex,
+      StreamReads reads,
+      ChangeJournal journal,
       ReadableLog log,
       BufferedResponses buffered,
-      HttpSettings settings,
       @Named(ReaderThreads.LISTS) Executor lists) {
-    this.readIndex = readIndex;
+    this.reads = reads;
+    this.journal = journal;
+    this.readIndex = reads.index();
     this.log = log;
     this.buffered = buffered;
-    this.hold = settings.proxy().hold();
+    this.hold = reads.settings().proxy().hold();
     this.lists = lists;
   }
 
   /** A list takes its snapshot only in its turn, so that waiting lists keep no rows in memory. */
   @Get("/streams")
+  @Produces({MediaType.APPLICATION_JSON, MediaType.TEXT_EVENT_STREAM})
   CompletableFuture<HttpResponse<?>> list(HttpRequest<?> request) {
-    QueryParameters query = QueryParameters.of(request, List.of("prefix", "after", "limit"));
+    QueryParameters query =
+        QueryParameters.of(request, List.of("prefix", "after", "limit", "live"));
     int limit = (int) query.wholeNumber("limit", 1, MAX_LIMIT, DEFAULT_LIMIT);
     String prefix = name(request, query, "prefix");
     String after = name(request, query, "after");
     ClientConnection client = ClientConnection.of(request);
+    String listable = client.caller().scope().listable(prefix);
+    boolean isSigned = client.caller().scope() instanceof Scope.Signed;
+    if (listable == null && (isSigned || query.has("live"))) {
+      throw new ProblemException(RequestAuthenticator.mayNotList(client.caller()));
+    } else if (listable != null && query.has("live")) {
+      checkWatch(query, prefix);
+      return confirmed(client, view -> () -> watch(view, listable, client));
+    }
     return confirmed(
         client,
         view ->
             () ->
                 client
-                    .supply(lists, () -> page(view, client.caller(), prefix, after, limit))
+                    .supply(
+                        lists, () -> new StreamList(rows(view, listable, after), limit, !isSigned))
                     .thenCompose(list -> respond(list, client)));
   }
 
@@ -94,14 +114,27 @@ final class StreamListController {
         });
   }
 
-  private StreamList page(View view, Caller caller, String prefix, String after, int limit) {
-    String own = caller.scope() instanceof Scope.Prefix(String limited) ? limited : "";
-    StreamTable.Snapshot table = snapshot(view);
-    Stream<StreamRow> rows =
-        own.startsWith(prefix) || prefix.startsWith(own)
-            ? table.streams(own.startsWith(prefix) ? own : prefix, after)
-            : Stream.empty();
-    return new StreamList(rows.filter(row -> caller.reaches(row.name())).iterator(), limit);
+  private static void checkWatch(QueryParameters query, String prefix) {
+    if (!"sse".equals(query.text("live"))) {
+      throw ProblemException.invalid("parameter \"live\" must be sse");
+    } else if (query.has("after") || query.has("limit")) {
+      throw ProblemException.invalid(
+          "a watch sends the whole list, so it takes neither \"after\" nor \"limit\"");
+    } else if (!prefix.isEmpty() && !prefix.endsWith("/")) {
+      throw ProblemException.invalid("the prefix of a watch must be empty, or end with /");
+    }
+  }
+
+  private CompletableFuture<HttpResponse<?>> watch(
+      View view, String prefix, ClientConnection client) {
+    var events = new WatchEvents(reads, journal, view, prefix, client);
+    return CompletableFuture.completedFuture(reads.tails().events(events, client));
+  }
+
+  private Iterator<StreamRow> rows(View view, @Nullable String prefix, String after) {
+    return prefix == null
+        ? Collections.emptyIterator()
+        : snapshot(view).streams(prefix, after).iterator();
   }
 
   private CompletableFuture<HttpResponse<?>> respond(StreamList list, ClientConnection client) {

@@ -31,6 +31,10 @@ public final class StreamPages {
 
   private record Key(String name, int id, Offset from, Floor floor) {}
 
+  private interface Walk {
+    Page through(EntryLookup entries) throws UnreadableStreamException;
+  }
+
   private final ReadableLog log;
   private final MemoryBudget memory;
   private final Map<Key, CompletableFuture<Page>> reading = new ConcurrentHashMap<>();
@@ -52,8 +56,11 @@ public final class StreamPages {
   }
 
   /**
-   * Reads a page that ends at or before the row's end. Only a page at that end is empty.
+   * Reads a page that ends at or before the row's end. Only a page at that end is empty, or one
+   * before the stream's beginning. Pages of history bypass the cache, which serves the readers at
+   * the end.
    *
+   * @param isItemized whether the page needs {@link Page#items}
    * @param reserve see {@link EntryLookup#reserving}
    * @param isWanted false once the client has disconnected; the result then never completes
    */
@@ -62,13 +69,25 @@ public final class StreamPages {
       Start start,
       int maxAppends,
       int maxBytes,
+      boolean isItemized,
       LongConsumer reserve,
       BooleanSupplier isWanted) {
-    Request request =
-        switch (start) {
-          case Start.Last(long last) -> new Request(row, null, last, maxAppends, maxBytes);
-          case Start.At(Offset from) -> new Request(row, from, 0, maxAppends, maxBytes);
-        };
+    Request request;
+    switch (start) {
+      case Start.Last(long last) -> request = new Request(row, null, last, maxAppends, maxBytes);
+      case Start.At(Offset from) -> request = new Request(row, from, 0, maxAppends, maxBytes);
+      case Start.Before(long appends, Start position) -> {
+        Offset end = position instanceof Start.At(Offset at) ? at : row.end();
+        int count = (int) Math.min(appends, maxAppends);
+        Walk backwards =
+            entries -> itemized(row, Links.pageBefore(row, end, count, maxBytes, entries), entries);
+        return walk(row, Long.MAX_VALUE, backwards, reserve, isWanted);
+      }
+    }
+    if (isItemized) {
+      Walk forwards = entries -> itemized(row, request.readFrom(entries), entries);
+      return walk(row, request.neededSequence(), forwards, reserve, isWanted);
+    }
     Page cached = cache.find(request, MemoryBudget.MAX_CHUNK_BYTES);
     return cached == null
         ? walk(request, reserve, isWanted)
@@ -102,12 +121,27 @@ public final class StreamPages {
       int history,
       LongConsumer reserve,
       BooleanSupplier isWanted) {
+    Walk check =
+        entries -> {
+          receipt.check(row, offset, history, entries);
+          return Page.atEnd(row);
+        };
+    return walk(row, Long.MAX_VALUE, check, reserve, isWanted); // most checks need no entry
+  }
+
+  private CompletableFuture<Page> walk(
+      Request request, LongConsumer reserve, BooleanSupplier isWanted) {
+    Walk read = entries -> cache.read(request, entries);
+    return walk(request.row(), request.neededSequence(), read, reserve, isWanted);
+  }
+
+  private CompletableFuture<Page> walk(
+      StreamRow row, long needed, Walk walk, LongConsumer reserve, BooleanSupplier isWanted) {
     return log.walk(
-        Long.MAX_VALUE, // most checks need no entry
+        needed,
         entries -> {
           try {
-            receipt.check(row, offset, history, entries.reserving(reserve));
-            return Page.atEnd(row);
+            return walk.through(entries.reserving(reserve));
           } catch (UnreadableStreamException e) {
             throw new ProblemException(ReadProblems.unreadable(row, e));
           }
@@ -115,17 +149,7 @@ public final class StreamPages {
         isWanted);
   }
 
-  private CompletableFuture<Page> walk(
-      Request request, LongConsumer reserve, BooleanSupplier isWanted) {
-    return log.walk(
-        request.neededSequence(), entries -> page(request, entries.reserving(reserve)), isWanted);
-  }
-
-  private Page page(Request request, EntryLookup entries) {
-    try {
-      return cache.read(request, entries);
-    } catch (UnreadableStreamException e) {
-      throw new ProblemException(ReadProblems.unreadable(request.row(), e));
-    }
+  private static Page itemized(StreamRow row, Links.Page read, EntryLookup entries) {
+    return Page.itemized(read, row.isJson(), entries.usesArchive());
   }
 }

@@ -6,6 +6,7 @@ import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.QueryStringDecoder;
+import io.replog.core.stream.Links;
 import io.replog.core.stream.Receipt;
 import io.replog.http.follow.EventSourceRetry;
 import io.replog.http.problem.ProblemException;
@@ -21,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * A request to read a stream. The protocol lets clients add parameters, so unknown ones are
  * ignored.
  *
+ * @param limit the most appends in a page, or 0 if the client sets no limit
+ * @param showsAppends whether the response lists the single appends with their offsets
  * @param minCursor a cursor above the client's, or 0 if the time alone gives one
  * @param receipt null unless the mode is {@link Mode#RECEIPT}
  */
@@ -28,6 +31,8 @@ record StreamQuery(
     String name,
     Mode mode,
     Start start,
+    long limit,
+    boolean showsAppends,
     long minCursor,
     @Nullable Receipt receipt,
     HttpRequest head) {
@@ -52,7 +57,7 @@ record StreamQuery(
     QueryStringDecoder target = new QueryStringDecoder(head.uri());
     String name = StreamPath.name(target.rawPath());
     if (head.method().equals(HttpMethod.HEAD)) {
-      return new StreamQuery(name, Mode.METADATA, Start.NOW, 0, null, head);
+      return new StreamQuery(name, Mode.METADATA, Start.NOW, 0, false, 0, null, head);
     }
     String receipt = parameter(target, RECEIPT);
     if (receipt != null) {
@@ -66,11 +71,32 @@ record StreamQuery(
           default -> throw ProblemException.invalid("parameter \"live\" must be long-poll or sse");
         };
     String lastEventId = mode == Mode.EVENTS ? head.headers().get(LAST_EVENT_ID, "") : "";
+    String before = parameter(target, "before");
     Start start =
-        lastEventId.isEmpty()
-            ? start(target, mode)
-            : Start.parse("header " + LAST_EVENT_ID, lastEventId);
-    return new StreamQuery(name, mode, start, minCursor(parameter(target, "cursor")), null, head);
+        before != null
+            ? before(target, before)
+            : lastEventId.isEmpty()
+                ? start(target, mode)
+                : Start.parse("header " + LAST_EVENT_ID, lastEventId);
+    String limit = parameter(target, "limit");
+    return new StreamQuery(
+        name,
+        mode,
+        start,
+        limit == null ? 0 : QueryParameters.parse("parameter \"limit\"", limit, 1, Long.MAX_VALUE),
+        showsAppends(parameter(target, "show"), mode),
+        minCursor(parameter(target, "cursor")),
+        null,
+        head);
+  }
+
+  int maxAppends() {
+    return limit == 0 ? Links.PAGE_APPENDS : (int) Math.min(limit, Links.PAGE_APPENDS);
+  }
+
+  /** Returns whether a plain read ends with its first page, however near the stream's end is. */
+  boolean isOnePage() {
+    return limit > 0 || showsAppends || start instanceof Start.Before;
   }
 
   boolean isLive() {
@@ -116,7 +142,7 @@ record StreamQuery(
     String last = parameter(target, "last");
     // a client keeps the parameters of its URL, and adds -1 at first and then its position
     if (last != null && (offset == null || offset.equals("-1"))) {
-      return new Start.Last(QueryParameters.parse("parameter \"last\"", last, 0, Long.MAX_VALUE));
+      return new Start.Last(count(last));
     }
     if (offset == null && mode != Mode.PAGE) {
       throw ProblemException.invalid(
@@ -125,13 +151,42 @@ record StreamQuery(
     return offset == null ? Start.BEGINNING : Start.parse("parameter \"offset\"", offset);
   }
 
+  private static Start before(QueryStringDecoder target, String before) {
+    for (String other : List.of("offset", "limit", "live")) {
+      if (parameter(target, other) != null) {
+        throw ProblemException.invalid(
+            "the parameters \"before\" and \"" + other + "\" exclude each other");
+      }
+    }
+    String last = parameter(target, "last");
+    if (last == null) {
+      throw ProblemException.invalid(
+          "the parameter \"before\" needs \"last\" with the number of appends, such as last=50");
+    }
+    return new Start.Before(count(last), Start.parse("parameter \"before\"", before));
+  }
+
+  private static long count(String last) {
+    return QueryParameters.parse("parameter \"last\"", last, 0, Long.MAX_VALUE);
+  }
+
+  private static boolean showsAppends(@Nullable String show, Mode mode) {
+    if (show != null && !show.equals("appends")) {
+      throw ProblemException.invalid("parameter \"show\" must be appends");
+    } else if (show != null && mode == Mode.EVENTS) {
+      throw ProblemException.invalid(
+          "show=appends does not work with live=sse; use live=long-poll");
+    }
+    return show != null;
+  }
+
   private static StreamQuery ofReceipt(String name, String text, Start start, HttpRequest head) {
     if (!(start instanceof Start.At) || start.equals(Start.BEGINNING)) {
       throw ProblemException.invalid(
           "a receipt needs the parameter \"offset\" with the Stream-Next-Offset of its append");
     }
     try {
-      return new StreamQuery(name, Mode.RECEIPT, start, 0, Receipt.parse(text), head);
+      return new StreamQuery(name, Mode.RECEIPT, start, 0, false, 0, Receipt.parse(text), head);
     } catch (IllegalArgumentException e) {
       throw ProblemException.invalid(
           "parameter \"" + RECEIPT + "\" must be a value of " + Receipt.HEADER);

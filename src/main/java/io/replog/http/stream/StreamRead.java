@@ -7,7 +7,6 @@ import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
 import io.micronaut.http.MediaType;
 import io.micronaut.http.MutableHttpResponse;
-import io.replog.core.stream.Links;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.Receipt;
 import io.replog.core.stream.StreamRow;
@@ -44,7 +43,7 @@ final class StreamRead {
     this.reads = reads;
     this.query = query;
     this.client = client;
-    this.loader = reads.loader(client);
+    this.loader = reads.loader(client, query.showsAppends());
     HttpSettings settings = reads.settings();
     Duration patience = query.isLive() ? settings.streams().longPoll() : settings.proxy().hold();
     this.session =
@@ -53,7 +52,7 @@ final class StreamRead {
             client,
             loader,
             Map.of(query.name(), query.mode() == Mode.RECEIPT ? Start.NOW : query.start()),
-            Links.PAGE_APPENDS,
+            query.maxAppends(),
             patience,
             query.isLive());
   }
@@ -123,6 +122,9 @@ final class StreamRead {
   }
 
   private CompletableFuture<MutableHttpResponse<?>> plain(Data first) {
+    if (query.isOnePage()) {
+      return CompletableFuture.completedFuture(data(first, WholeRead.only(first)));
+    }
     return WholeRead.extend(first, reads.node().log().firstSequence(), loader, client::execute)
         .thenApply(read -> data(first, read));
   }
@@ -138,7 +140,8 @@ final class StreamRead {
     }
     var events =
         new StreamEvents(session, loader, query, first, client, reads.tails().fanOut(client));
-    MutableHttpResponse<?> response = skipped(reads.tails().events(events, client), first);
+    MutableHttpResponse<?> response =
+        started(skipped(reads.tails().events(events, client), first), first);
     // the protocol's clients compare the type exactly, and look for no-cache
     response.getHeaders().set(HttpHeaders.CONTENT_TYPE, MediaType.TEXT_EVENT_STREAM);
     response.getHeaders().set(HttpHeaders.CACHE_CONTROL, "no-cache, " + TailStreams.CACHE_CONTROL);
@@ -157,7 +160,7 @@ final class StreamRead {
   private MutableHttpResponse<?> noContent(Data data) {
     var response = HttpResponse.noContent().header(HttpHeaders.CACHE_CONTROL, "no-store");
     return position(
-        data.row().forgets() ? skipped(response, data) : response,
+        started(data.row().forgets() ? skipped(response, data) : response, data),
         data.row(),
         data.page().next(),
         true);
@@ -172,22 +175,23 @@ final class StreamRead {
     boolean isAtEnd = first.isConfirmed() && read.next().equals(row.end());
     boolean isSigned = client.caller().scope() instanceof Scope.Signed;
     MutableHttpResponse<?> response =
-        switch (query.start()) {
-          case Start.Last _ -> HttpResponse.ok().header(HttpHeaders.CACHE_CONTROL, "no-store");
-          case Start.At _ ->
-              tagged(row, read.length(), read.next(), isAtEnd)
-                  .header(HttpHeaders.CACHE_CONTROL, isSigned ? "no-store" : "private, no-cache");
-        };
+        query.start() instanceof Start.At && !query.showsAppends()
+            ? tagged(row, read.length(), read.next(), isAtEnd)
+                .header(HttpHeaders.CACHE_CONTROL, isSigned ? "no-store" : "private, no-cache")
+            : HttpResponse.ok().header(HttpHeaders.CACHE_CONTROL, "no-store");
     response.header(HttpHeaders.VARY, HttpHeaders.ACCEPT_ENCODING);
-    position(skipped(response, first), row, read.next(), isAtEnd);
+    position(started(skipped(response, first), first), row, read.next(), isAtEnd);
     if (response.status() == HttpStatus.NOT_MODIFIED) {
       return response;
     }
     PageBody body = reads.body(loader, client);
-    body.addJoined(read);
-    return body.sendWith(
-        response.header(HttpHeaders.CONTENT_TYPE, row.settings().contentType()),
-        query.mayCompress());
+    if (query.showsAppends()) {
+      JsonPages.addAppends(row, first.page(), body);
+    } else {
+      body.addJoined(read);
+    }
+    String type = query.showsAppends() ? MediaType.APPLICATION_JSON : row.settings().contentType();
+    return body.sendWith(response.header(HttpHeaders.CONTENT_TYPE, type), query.mayCompress());
   }
 
   /**
@@ -200,6 +204,10 @@ final class StreamRead {
     boolean isCompressed = length >= PageBody.MIN_GZIP_BYTES && query.mayCompress();
     return HttpResponse.status(query.knows(tag) ? HttpStatus.NOT_MODIFIED : HttpStatus.OK)
         .header(HttpHeaders.ETAG, isCompressed ? "W/" + tag : tag);
+  }
+
+  private static MutableHttpResponse<?> started(MutableHttpResponse<?> response, Data first) {
+    return response.header("Replog-Start-Offset", first.page().start().toString());
   }
 
   private static MutableHttpResponse<?> skipped(MutableHttpResponse<?> response, Data first) {

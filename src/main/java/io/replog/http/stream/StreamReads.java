@@ -51,7 +51,11 @@ public record StreamReads(
   }
 
   PageLoader loader(ClientConnection client) {
-    return new PageLoader(pages, memory.newShare(), client);
+    return loader(client, false);
+  }
+
+  PageLoader loader(ClientConnection client, boolean isItemized) {
+    return new PageLoader(pages, memory.newShare(), client, isItemized);
   }
 
   PageBody body(PageLoader loader, ClientConnection client) {

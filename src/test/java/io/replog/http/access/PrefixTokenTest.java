@@ -1,5 +1,6 @@
 package io.replog.http.access;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -25,7 +26,9 @@ import io.replog.trust.MutualTls;
 import io.replog.trust.Scope;
 import io.replog.trust.TestIdentities;
 import io.replog.trust.Tokens;
+import java.io.BufferedReader;
 import java.io.IOException;
+import java.io.InputStreamReader;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Duration;
 import java.util.List;
@@ -163,6 +166,28 @@ class PrefixTokenTest {
           .doesNotContain("other");
     }
     assertThat(send(api, "GET", "/v1/streams?prefix=z").json()).containsEntry("streams", List.of());
+  }
+
+  @Test
+  void aWatchShowsOnlyItsOwnStreams() throws Exception {
+    try (Api own = start()) {
+      var table = new ScriptedStreams(own.node);
+      List.of("another", "café+/1", "café+other").forEach(name -> table.create(name, "text/plain"));
+
+      var body = own.stream("/v1/streams?live=sse", "Authorization", "Bearer " + TOKEN);
+      try (var events = new BufferedReader(new InputStreamReader(body, UTF_8))) {
+        assertThat(events.lines().takeWhile(line -> !line.contains("synced")).toList().toString())
+            .contains("café+/1")
+            .doesNotContain("other");
+        table.delete("another");
+        table.append("café+other", "x");
+        table.delete("café+/1");
+        assertThat(events.lines().filter(line -> line.contains("name")).findFirst())
+            .hasValue("data:{\"name\":\"café+/1\"}");
+      }
+      assertThat(send(own, "GET", "/v1/streams?live=sse&prefix=z/").body())
+          .contains("403", "names begin with café+/");
+    }
   }
 
   @Test

@@ -133,6 +133,32 @@ class SignedTokenTest {
   }
 
   @Test
+  void itListsAndWatchesOnlyWithinItsOwnClaimAndItsWatchEndsWithIt() {
+    assertThat(send("GET", "/v1/streams?live=sse&prefix=users/ann/").status()).isEqualTo(403);
+    String claims = "{'exp':%d,'replog':{'list':['users/ann/']}}";
+    token = TestJwt.sign(claims.formatted(Instant.now().getEpochSecond() + 3600));
+
+    assertThat(send("GET", "/v1/streams?prefix=users/ann/in").body())
+        .contains("users/ann/inbox")
+        .doesNotContain("readers", "chats");
+    for (String prefix : List.of("", "users/", "users/ann", "users/anna/", "chats/")) {
+      assertThat(send("GET", "/v1/streams?prefix=" + prefix).body()).contains("403", "replog.list");
+      assertThat(send("GET", "/v1/streams?live=sse&prefix=" + prefix).status()).isEqualTo(403);
+    }
+    assertThat(send("GET", "/v1/stream/users/ann/inbox").status()).isEqualTo(403);
+
+    token = TestJwt.sign(claims.formatted(Instant.now().getEpochSecond() + 3));
+    assertThat(send("GET", "/v1/streams?live=sse&prefix=users/ann/").body())
+        .containsSubsequence("users/ann/inbox", "event: synced")
+        .doesNotContain("chats");
+
+    token =
+        TestJwt.sign(claims.replace("ann/", "ann").formatted(Instant.now().getEpochSecond() + 60));
+    assertThat(send("GET", "/v1/streams?prefix=users/ann/").body())
+        .contains("401", "replog.list[0]", "ends with /");
+  }
+
+  @Test
   void aRefusalDoesNotShowWhetherTheStreamExists() {
     assertThat(send("GET", "/v1/stream/chats/42").body())
         .isEqualTo(send("GET", "/v1/stream/chats/43").body());

@@ -122,6 +122,9 @@ class OpenApiFuzzTest {
       query.remove("wait", "null"); // the server takes it for an absent value
       query.putIfAbsent("wait", "" + LONGEST_WAIT_MS); // their default is half a minute
     }
+    if (path.equals("/v1/streams") && "sse".equals(query.get("live"))) {
+      query.put("limit", "1"); // a valid watch never ends
+    }
     bound(query);
     if (one(12)) {
       query.put("unknown", "1");

@@ -86,6 +86,7 @@ class StreamPagesTest {
                     new Start.At(from),
                     Links.PAGE_APPENDS,
                     Links.PAGE_BYTES,
+                    false,
                     _ -> {},
                     () -> true)
                 .join();

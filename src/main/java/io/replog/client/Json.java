@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.StringJoiner;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -56,6 +57,29 @@ record Json(Map<?, ?> members) {
       }
     }
     return parts;
+  }
+
+  /**
+   * The text of an object, in two parts.
+   *
+   * @param member the exact text of one member's value; null if the object lacks that member
+   * @param rest an object with the other members
+   */
+  record Parts(@Nullable String member, String rest) {}
+
+  /** Takes a member out of an object, so that its value bypasses the parser. */
+  static Parts takeOut(String object, String name) {
+    StringJoiner rest = new StringJoiner(",", "{", "}");
+    String key = '"' + name + '"';
+    String found = null;
+    for (String member : split(object)) {
+      if (member.startsWith(key)) {
+        found = member.substring(member.indexOf(':') + 1).strip();
+      } else {
+        rest.add(member);
+      }
+    }
+    return new Parts(found, rest.toString());
   }
 
   /** Returns the length of the text if the string has no end. */

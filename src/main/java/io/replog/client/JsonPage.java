@@ -6,7 +6,6 @@ import static java.util.Objects.requireNonNullElse;
 import java.io.InputStream;
 import java.net.http.HttpResponse;
 import java.util.Base64;
-import java.util.StringJoiner;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,18 +22,9 @@ record JsonPage(String name, String from, int status, Json head, @Nullable Strea
   static JsonPage parse(Transport node, HttpResponse<?> response, String body)
       throws BadAnswerException {
     // the messages bypass the parser, so that they stay exactly as they were written
-    StringJoiner head = new StringJoiner(",", "{", "}");
-    String found = null;
-    for (String member : Json.split(body)) {
-      if (member.startsWith("\"messages\"")) {
-        found = member.substring(member.indexOf(':') + 1).strip();
-      } else {
-        head.add(member);
-      }
-    }
-    String messages = found;
+    Json.Parts parts = Json.takeOut(body, "messages");
     try {
-      return node.parse(response, head.toString(), (json, text) -> of(json, messages));
+      return node.parse(response, parts.rest(), (json, text) -> of(json, parts.member()));
     } catch (IllegalArgumentException e) {
       throw node.badAnswer(response, "the data of a page is not base64");
     }

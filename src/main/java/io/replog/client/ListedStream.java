@@ -65,7 +65,7 @@ public record ListedStream(
     }
   }
 
-  private static ListedStream of(Json stream) {
+  static ListedStream of(Json stream) {
     return new ListedStream(
         text(stream, "name"),
         text(stream, "contentType"),

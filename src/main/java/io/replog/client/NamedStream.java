@@ -59,6 +59,11 @@ public final class NamedStream {
   public record Caps(@Nullable Long appends, @Nullable Long bytes, @Nullable Duration age) {
     public static final Caps NONE = new Caps(null, null, null);
 
+    /** Converts the values of a response. */
+    static Caps of(@Nullable Long appends, @Nullable Long bytes, @Nullable Long ageSeconds) {
+      return new Caps(appends, bytes, ageSeconds == null ? null : Duration.ofSeconds(ageSeconds));
+    }
+
     public Caps withAppends(long max) {
       return new Caps(max, bytes, age);
     }
@@ -88,8 +93,8 @@ public final class NamedStream {
         throw new IllegalArgumentException(
             "a key has 1 to 200 bytes in percent-encoding; use the hash of a longer one");
       }
-      if (at != null && at.isBlank()) {
-        throw new IllegalArgumentException("the offset is empty; that of an empty stream is -1");
+      if (at != null) {
+        checkOffset(at);
       }
     }
 
@@ -191,6 +196,49 @@ public final class NamedStream {
     }
   }
 
+  /** Like {@link #fork(String, String, Duration)}, with all data and this stream's lifetime. */
+  public NamedStream fork(String forkName) throws ClientException {
+    return fork(forkName, NOW, null);
+  }
+
+  /**
+   * Creates a stream that begins with this stream's data, unless that fork exists already. The fork
+   * has this stream's type and caps.
+   *
+   * @param at the offset after the last append that the fork takes, or {@link #NOW}
+   * @param ttl null for this stream's lifetime
+   * @throws ProblemException with status 409 if the name is taken, or the appends there are gone
+   */
+  public NamedStream fork(String forkName, String at, @Nullable Duration ttl)
+      throws ClientException {
+    NamedStream fork = new NamedStream(retries, forkName);
+    String offset = checkOffset(at).equals(NOW) ? "" : at;
+    String[] headers = {
+      "Stream-Forked-From", path, "Stream-Fork-Offset", offset, "Stream-TTL", seconds(ttl)
+    };
+    fork.send(Kind.REPEATABLE_WRITE, "PUT", fork.path, NO_BODY, headers);
+    return fork;
+  }
+
+  /**
+   * Changes when the stream expires; {@link Lifetime#UNLIMITED} keeps it. After a lost response,
+   * the call looks the lifetime up, and fails with an unknown outcome unless it is the wanted one.
+   *
+   * @throws ProblemException with status 501 if the node is older than 0.12.0
+   */
+  public void setLifetime(Lifetime lifetime) throws ClientException {
+    new LifetimeChange(this, lifetime, "").run(retries);
+  }
+
+  /**
+   * Like {@link #setLifetime}, if the stream ends at an offset.
+   *
+   * @throws ProblemException with status 412 if it ends elsewhere
+   */
+  public void setLifetimeAt(String offset, Lifetime lifetime) throws ClientException {
+    new LifetimeChange(this, lifetime, checkOffset(offset)).run(retries);
+  }
+
   /**
    * Makes the stream forget everything before an offset. Its forks keep their data.
    *
@@ -210,6 +258,16 @@ public final class NamedStream {
     // unlike HEAD, this request gets errors with their cause
     StreamPage end = send(Kind.READ, "GET", path + "?offset=now", NO_BODY).page;
     return new Metadata(end.contentType(), end.nextOffset(), end.closed());
+  }
+
+  /** Like {@link #metadata}, with the lifetime and the caps. It does not renew a TTL. */
+  public StreamInfo info() throws ClientException {
+    return retries.send(Kind.READ, node -> StreamInfo.of(this, node));
+  }
+
+  /** Returns the reads that page backwards or forwards, and tell the offset of each append. */
+  public StreamHistory history() {
+    return new StreamHistory(retries, this);
   }
 
   /**
@@ -567,6 +625,14 @@ public final class NamedStream {
     return Set.of(400, 404, 410, 412).contains(failure.status());
   }
 
+  String encodedName() {
+    return name;
+  }
+
+  String path() {
+    return path;
+  }
+
   private String path(String reader) {
     return "/v1/readers/" + encode(reader) + "/" + name;
   }
@@ -574,6 +640,12 @@ public final class NamedStream {
   private Answer send(Kind kind, String method, String target, byte[] body, String... headers)
       throws ClientException {
     return retries.send(kind, node -> answer(node, request(node, method, target, body, headers)));
+  }
+
+  /** Sends a request that has no body, without the headers whose value is empty. */
+  static HttpResponse<InputStream> request(
+      Transport node, String method, String target, String... headers) throws ClientException {
+    return request(node, method, target, NO_BODY, headers);
   }
 
   /** Sends a request, without the headers whose value is empty. */
@@ -588,6 +660,11 @@ public final class NamedStream {
       }
     }
     return node.send(request, TIMEOUT);
+  }
+
+  /** Reads the response to a request for this stream, or throws its error. */
+  StreamPage pageIn(Transport node, HttpResponse<InputStream> head) throws ClientException {
+    return answer(node, head).page;
   }
 
   private Answer answer(Transport node, HttpResponse<InputStream> head) throws ClientException {
@@ -630,7 +707,15 @@ public final class NamedStream {
     return response.headers().firstValue(header).orElse("");
   }
 
-  private static String seconds(@Nullable Duration time) {
+  /** Rejects an empty offset, because a request would leave it out. */
+  static String checkOffset(String offset) {
+    if (offset.isBlank()) {
+      throw new IllegalArgumentException("the offset is empty; that of an empty stream is -1");
+    }
+    return offset;
+  }
+
+  static String seconds(@Nullable Duration time) {
     return time == null ? "" : Long.toString(time.plusNanos(999_999_999).toSeconds());
   }
 

@@ -3,6 +3,7 @@ package io.replog.client;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.http.HttpResponse;
+import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -96,13 +97,18 @@ final class RecordStream implements AutoCloseable {
     return transport.parse(response, text, LogRecord::of);
   }
 
+  /** Parses the data of an event, like {@link Transport#parse}. */
+  <T> T parse(Event event, BiFunction<Json, String, @Nullable T> reader) throws BadAnswerException {
+    return transport.parse(response, event.data(), reader);
+  }
+
   /**
    * If the event reports that the log was truncated, returns the cursor of a common entry. Returns
    * null for all other events.
    */
   @Nullable String commonCursor(Event event) throws BadAnswerException {
     return event.name().equals("log-truncated")
-        ? transport.parse(response, event.data(), (json, text) -> json.text("commonCursor"))
+        ? parse(event, (json, text) -> json.text("commonCursor"))
         : null;
   }
 

@@ -21,6 +21,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -340,6 +341,26 @@ public final class ReplogClient implements AutoCloseable {
       rest = page.next() == null ? null : "&after=" + NamedStream.encode(page.next());
     }
     return null;
+  }
+
+  /**
+   * Passes the streams under a prefix to the listener, and then their changes, until the listener
+   * returns false. Changes that arrive together may give one call. Once a node has answered, the
+   * watch waits out any outage, and then reports what it has missed. It fails after an interrupt
+   * and after {@link #close}. It renews no TTL.
+   *
+   * @param prefix empty, or ends with a slash
+   * @throws ProblemException with status 501 if the node is older than 0.12.0
+   */
+  public void watch(String prefix, Predicate<StreamChange> listener) throws ClientException {
+    watch(prefix, Failover.DEFAULT, new OutageListener() {}, listener);
+  }
+
+  /** Like {@link #watch(String, Predicate)}, with other nodes and a listener for outages. */
+  public void watch(
+      String prefix, Failover failover, OutageListener outages, Predicate<StreamChange> listener)
+      throws ClientException {
+    new StreamWatch(patient(failover).waiting(outages), prefix, listener).run();
   }
 
   /**

@@ -1,0 +1,58 @@
+package io.replog.client;
+
+import io.replog.client.Retries.Kind;
+import java.io.InputStream;
+import java.net.http.HttpResponse;
+import java.util.Objects;
+
+/**
+ * One call of {@link NamedStream#setLifetime}. A repeated request could undo somebody's later
+ * change, so after a lost response the call only looks the lifetime up.
+ *
+ * @param at the offset at which the stream must end; empty for any
+ */
+record LifetimeChange(NamedStream stream, Lifetime wanted, String at) {
+  void run(Retries retries) throws ClientException {
+    try {
+      retries.send(Kind.SINGLE_WRITE, this::sendTo);
+    } catch (ClientException e) {
+      if (!e.isOutcomeUnknown() || !hasWantedLifetime(e)) {
+        throw e;
+      }
+    }
+  }
+
+  private String sendTo(Transport node) throws ClientException {
+    HttpResponse<InputStream> head =
+        NamedStream.request(
+            node,
+            wanted.equals(Lifetime.UNLIMITED) ? "DELETE" : "PUT",
+            "/v1/lifetimes/" + stream.encodedName(),
+            "Stream-TTL",
+            NamedStream.seconds(wanted.ttl()),
+            "Stream-Expires-At",
+            Objects.toString(wanted.expiresAt(), ""),
+            "If-Match",
+            at);
+    if (head.statusCode() == 204) {
+      return node.body(head);
+    }
+    ClientException error = node.errorFrom(head);
+    // a node that lacks the route answers 404 too, and names the path instead of the stream
+    boolean lacksRoute =
+        error instanceof ProblemException refused
+            && refused.status() == 404
+            && !String.valueOf(refused.problem().detail()).startsWith("there is no stream ");
+    throw lacksRoute ? ProblemException.oldNode("A change of the lifetime", node) : error;
+  }
+
+  /** Returns false if no node tells, and adds that failure to the change's. */
+  private boolean hasWantedLifetime(ClientException ofChange) {
+    try {
+      return stream.info().lifetime().equals(wanted);
+    } catch (ClientException e) {
+      ofChange.addSuppressed(e);
+      return false;
+    }
+  }
+}

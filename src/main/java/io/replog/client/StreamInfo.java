@@ -1,0 +1,43 @@
+package io.replog.client;
+
+import io.replog.client.NamedStream.Caps;
+import java.io.InputStream;
+import java.net.http.HttpResponse;
+import java.time.DateTimeException;
+import org.jspecify.annotations.Nullable;
+
+/** The settings of a stream, and where it ends. {@link NamedStream#info} returns it. */
+public record StreamInfo(
+    String contentType, String endOffset, boolean closed, Lifetime lifetime, Caps caps) {
+
+  /** Asks one node with {@code HEAD}. */
+  static StreamInfo of(NamedStream stream, Transport node) throws ClientException {
+    HttpResponse<InputStream> head = NamedStream.request(node, "HEAD", stream.path());
+    if (head.statusCode() != 200) {
+      // the error of a HEAD has no body, so a GET fetches the cause, and throws it
+      Transport.close(head);
+      stream.pageIn(node, NamedStream.request(node, "GET", stream.path() + "?offset=now"));
+      head = NamedStream.request(node, "HEAD", stream.path());
+    }
+    StreamPage end = stream.pageIn(node, head);
+    try {
+      return new StreamInfo(
+          end.contentType(),
+          end.nextOffset(),
+          end.closed(),
+          Lifetime.of(
+              number(head, "Stream-TTL"),
+              head.headers().firstValue("Stream-Expires-At").orElse(null)),
+          Caps.of(
+              number(head, "Replog-Max-Appends"),
+              number(head, "Replog-Max-Bytes"),
+              number(head, "Replog-Max-Age")));
+    } catch (IllegalArgumentException | DateTimeException e) {
+      throw node.badAnswer(head, "the lifetime or a cap is not valid: " + e.getMessage());
+    }
+  }
+
+  private static @Nullable Long number(HttpResponse<?> head, String header) {
+    return head.headers().firstValue(header).map(Long::valueOf).orElse(null);
+  }
+}

@@ -7,10 +7,12 @@ import io.replog.cli.terminal.JsonText;
 import io.replog.cli.terminal.OutputFormat;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.cli.terminal.Table;
+import io.replog.cli.terminal.TerminalWriter;
 import io.replog.client.ClientException;
 import io.replog.client.ListedStream;
 import io.replog.client.ListedStream.WithLosses;
 import io.replog.client.ReplogClient;
+import io.replog.client.StreamChange;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,16 +39,49 @@ final class ListCommand extends ReplogCommand {
       description = "Only streams whose names begin like this.")
   private String prefix = "";
 
+  @Option(
+      names = "--watch",
+      description =
+          "Print a line for each stream, and then for each change, until Ctrl-C. The prefix must"
+              + " end with a slash. Once a node has answered, it waits out any outage.")
+  private boolean watches;
+
   @Mixin private final ConnectionOptions node = new ConnectionOptions();
 
   @Option(
       names = "--output",
       paramLabel = "text|json",
-      description = "text (default); json: one JSON document per stream.")
+      description = "text (default); json: one JSON document per stream, or per change.")
   private OutputFormat output = OutputFormat.text;
 
   @Override
   public Integer call() throws ClientException {
+    if (watches) {
+      watch();
+    } else {
+      list();
+    }
+    return ExitCodes.DONE;
+  }
+
+  private void watch() throws ClientException {
+    if (!prefix.isEmpty() && !prefix.endsWith("/")) {
+      throw usageError("with --watch, the prefix must end with a slash, such as chat/");
+    }
+    try (ReplogClient client = node.client()) {
+      client.watch(prefix, node.failover(), new OutageReport(escapingErr()), this::printChange);
+    }
+  }
+
+  /** Returns true, or throws if the line cannot be written. */
+  private boolean printChange(StreamChange change) {
+    String line = output == OutputFormat.json ? ChangeLines.json(change) : ChangeLines.text(change);
+    out().println(TerminalWriter.escapeLine(out(), line));
+    CheckedOutput.check(out());
+    return true;
+  }
+
+  private void list() throws ClientException {
     List<WithLosses> rows = new ArrayList<>();
     try (ReplogClient client = node.client()) {
       client.streamsWithLosses(
@@ -60,7 +95,6 @@ final class ListCommand extends ReplogCommand {
           });
     }
     print(rows);
-    return ExitCodes.DONE;
   }
 
   private void print(List<WithLosses> streams) {

@@ -30,11 +30,7 @@ abstract class OneStreamCommand extends ReplogCommand {
 
   @Override
   public final Integer call() throws ClientException {
-    try {
-      var _ = StreamName.check(name);
-    } catch (IllegalArgumentException e) {
-      throw usageError(String.valueOf(e.getMessage()));
-    }
+    checkName(name);
     try (ReplogClient opened = node.client()) {
       client = opened;
       run(open(node.failover()));
@@ -61,6 +57,20 @@ abstract class OneStreamCommand extends ReplogCommand {
 
   final StreamCommand parent() {
     return Objects.requireNonNull(parent);
+  }
+
+  /** Returns another stream of the cluster. */
+  final NamedStream other(String otherName) {
+    checkName(otherName);
+    return client().stream(otherName, node.failover());
+  }
+
+  private void checkName(String given) {
+    try {
+      var _ = StreamName.check(given);
+    } catch (IllegalArgumentException e) {
+      throw usageError(String.valueOf(e.getMessage()));
+    }
   }
 
   /** Returns the value of an option, if a header can carry it. */

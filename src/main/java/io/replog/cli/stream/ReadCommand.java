@@ -5,14 +5,19 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.replog.cli.terminal.CheckedOutput;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.Failure;
+import io.replog.cli.terminal.OutputFormat;
 import io.replog.cli.terminal.StandardStreams;
 import io.replog.cli.terminal.TerminalWriter;
 import io.replog.client.ClientException;
 import io.replog.client.Failover;
+import io.replog.client.HistoryPage;
 import io.replog.client.NamedStream;
 import io.replog.client.ProblemException;
 import io.replog.client.StreamPage;
+import io.replog.json.JsonValues;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.nio.charset.Charset;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -56,15 +61,19 @@ abstract class ReadCommand extends OneStreamCommand {
 
   /** Returns true, or throws if the page cannot be written. */
   final boolean print(StreamPage page) {
-    byte[] bytes = bytesOf(page);
+    write(bytesOf(page), StreamPage.charsetOf(page.contentType()));
+    return true;
+  }
+
+  /** Passes bytes on unchanged. Only a terminal gets them as text of this charset. */
+  final void write(byte[] bytes, Charset charset) {
     if (out() instanceof TerminalWriter) {
-      escapingOut().print(new String(bytes, StreamPage.charsetOf(page.contentType())));
+      escapingOut().print(new String(bytes, charset));
       CheckedOutput.check(out());
-      return true;
+      return;
     }
     try {
       parent().bytesOut.write(bytes);
-      return true;
     } catch (IOException e) {
       throw StandardStreams.isPipe(1)
           ? new ClosedPipe()
@@ -80,16 +89,89 @@ abstract class ReadCommand extends OneStreamCommand {
     // a page can have four million values, and a second string for each would fill the heap
     StringBuilder lines = new StringBuilder(page.data().length);
     for (String value : page.jsonValues()) {
-      lines.append(value.replace('\r', ' ').replace('\n', ' ')).append('\n');
+      lines.append(oneLine(value)).append('\n');
     }
     return lines.toString().getBytes(UTF_8);
   }
 
+  private static String oneLine(String json) {
+    return json.replace('\r', ' ').replace('\n', ' ');
+  }
+
   @Command(name = "read", description = "Prints the bytes of a stream, or a JSON value a line.")
   static final class Once extends ReadCommand {
+    @Option(
+        names = "--before",
+        paramLabel = "OFFSET",
+        description = "With --last: print the N appends that end at this offset.")
+    private @Nullable String before;
+
+    @Option(names = "--limit", paramLabel = "N", description = "Print at most N appends.")
+    private @Nullable Long limit;
+
+    @Option(
+        names = "--output",
+        paramLabel = "text|json",
+        description =
+            "text (default): only the data; json: one JSON document per append, with the offsets"
+                + " before and after it.")
+    private OutputFormat output = OutputFormat.text;
+
     @Override
     void read(NamedStream stream, String start) throws ClientException {
-      var _ = last == null ? stream.read(start, this::print) : stream.readLast(last, this::print);
+      if (before != null && last == null) {
+        throw usageError("--before needs --last");
+      }
+      if (limit != null && last != null) {
+        throw usageError("give either --limit or --last, not both");
+      }
+      if (limit != null && limit < 1) {
+        throw usageError("--limit must be 1 or more");
+      }
+      if (before == null && limit == null && output == OutputFormat.text) {
+        var _ = last == null ? stream.read(start, this::print) : stream.readLast(last, this::print);
+      } else if (last == null) {
+        long most = limit == null ? Long.MAX_VALUE : limit;
+        stream.history().readAfter(headerValue("--offset", start), most, this::printAppends);
+      } else {
+        String end = before == null ? NamedStream.NOW : headerValue("--before", before);
+        stream.history().readBefore(end, last, this::printAppends);
+      }
+    }
+
+    /** Prints a page at once, because two appends may share the bytes of a character. */
+    private void printAppends(HistoryPage page) {
+      var bytes = new ByteArrayOutputStream();
+      Charset charset = UTF_8;
+      String start = page.start();
+      for (StreamPage append : page.appends()) {
+        if (output == OutputFormat.json) {
+          bytes.writeBytes(jsonLine(start, append).getBytes(UTF_8));
+        } else {
+          bytes.writeBytes(bytesOf(append));
+          charset = StreamPage.charsetOf(append.contentType());
+        }
+        start = append.nextOffset();
+      }
+      write(bytes.toByteArray(), charset);
+    }
+
+    /** The values of a JSON stream bypass the generator, so that they stay as they were written. */
+    private static String jsonLine(String start, StreamPage append) {
+      return JsonValues.write(
+              json -> {
+                json.writeStartObject();
+                json.writeStringField("start", start);
+                json.writeStringField("offset", append.nextOffset());
+                if (StreamPage.isJson(append.contentType())) {
+                  json.writeFieldName("messages");
+                  json.writeRawValue(oneLine(append.text()));
+                } else {
+                  json.writeBinaryField("base64", append.data());
+                }
+                json.writeEndObject();
+              })
+          + "\n";
     }
   }
 

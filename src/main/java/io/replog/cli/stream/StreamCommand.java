@@ -9,6 +9,8 @@ import java.io.FileOutputStream;
 import java.io.InputStream;
 import java.io.OutputStream;
 import java.time.Duration;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -25,11 +27,15 @@ import picocli.CommandLine.Option;
       ReadCommand.Follow.class,
       WorkCommand.class,
       ResetCommand.class,
+      LifetimeCommand.class,
       StreamCommand.Cut.class,
       StreamCommand.Close.class,
       StreamCommand.Delete.class
     })
 public final class StreamCommand extends ReplogCommand {
+  static final SettingType<Duration> TTL =
+      SettingType.duration(Duration.ofSeconds(1), Duration.ofDays(36_500));
+
   final InputStream in;
 
   /** The standard output, for data that is not text. */
@@ -47,14 +53,12 @@ public final class StreamCommand extends ReplogCommand {
   @Override
   public Integer call() {
     throw usageError(
-        "say what to do: create, list, append, read, follow, work, reset, cut, close or delete");
+        "say what to do: create, list, append, read, follow, work, reset, lifetime, cut, close"
+            + " or delete");
   }
 
   @Command(name = "create", description = "Creates a stream, unless it exists like this already.")
   static final class Create extends OneStreamCommand {
-    private static final SettingType<Duration> TTL =
-        SettingType.duration(Duration.ofSeconds(1), Duration.ofDays(36_500));
-
     /** The names are those of the header {@code Replog-Retention}. */
     enum Retention {
       log
@@ -66,7 +70,7 @@ public final class StreamCommand extends ReplogCommand {
         description =
             "The content type. A stream of application/json has JSON values, and any other has"
                 + " bytes. Default: application/octet-stream.")
-    private String type = "application/octet-stream";
+    private @Nullable String type;
 
     @Option(
         names = "--ttl",
@@ -98,14 +102,36 @@ public final class StreamCommand extends ReplogCommand {
         description = "Keep each append for this long, such as 24h.")
     private @Nullable String maxAge;
 
+    @Option(
+        names = "--fork-of",
+        paramLabel = "SOURCE",
+        description =
+            "Begin with the data of this stream, and take its type, retention and caps. Without"
+                + " --ttl, also take its lifetime.")
+    private @Nullable String source;
+
+    @Option(
+        names = "--fork-offset",
+        paramLabel = "OFFSET",
+        description = "Take only the source's data up to this offset. Default: all.")
+    private @Nullable String forkOffset;
+
     @Override
     void run(NamedStream stream) throws ClientException {
+      Duration unused = ttl == null ? null : TTL.require("--ttl", ttl);
+      if (source != null) {
+        fork(other(source), unused);
+        return;
+      }
+      if (forkOffset != null) {
+        throw usageError("--fork-offset needs --fork-of");
+      }
       if (maxAppends != null && maxAppends < 1) {
         throw usageError("--max-appends must be 1 or more");
       }
       stream.create(
-          headerValue("--type", type),
-          ttl == null ? null : TTL.require("--ttl", ttl),
+          type == null ? "application/octet-stream" : headerValue("--type", type),
+          unused,
           retention != null,
           new NamedStream.Caps(
               maxAppends,
@@ -113,6 +139,15 @@ public final class StreamCommand extends ReplogCommand {
                   ? null
                   : SettingType.size("1", "1024TiB").require("--max-bytes", maxBytes),
               maxAge == null ? null : TTL.require("--max-age", maxAge)));
+    }
+
+    private void fork(NamedStream of, @Nullable Duration unused) throws ClientException {
+      if (Stream.of(type, retention, maxAppends, maxBytes, maxAge).anyMatch(Objects::nonNull)) {
+        throw usageError(
+            "a fork has the settings of its source; leave out --type, --retention and the caps");
+      }
+      String at = forkOffset == null ? NamedStream.NOW : headerValue("--fork-offset", forkOffset);
+      of.fork(name(), at, unused);
     }
   }
 

@@ -24,6 +24,7 @@ import io.replog.it.harness.Processes;
 import io.replog.it.harness.ReplogProcess;
 import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
+import io.replog.it.harness.Wait;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -104,6 +105,72 @@ class StreamToolsIT {
     Processes.Finished piped = PROCESSES.shell(Map.of(), line + " | cat >'" + file + "'");
     assertThat(piped.err()).isEmpty();
     assertThat(Files.readAllBytes(file)).isEqualTo(data);
+  }
+
+  @Test
+  void theCommandsPageAndFork() {
+    stream(0, "create pages --type application/json");
+    List<String> ends =
+        IntStream.range(0, 5).mapToObj(i -> stream(0, "append pages " + i).strip()).toList();
+
+    assertThat(stream(0, "read pages --last 2 --before " + ends.get(3))).isEqualTo("2\n3\n");
+    assertThat(stream(0, "read pages --last 9 --before " + ends.get(1))).isEqualTo("0\n1\n");
+    assertThat(stream(0, "read pages --limit 2 --offset " + ends.get(0))).isEqualTo("1\n2\n");
+    assertThat(stream(0, "read pages --last 1 --output json"))
+        .isEqualTo(
+            "{\"start\":\"%s\",\"offset\":\"%s\",\"messages\":[4]}\n", ends.get(3), ends.get(4));
+    stream(0, "create pages/text --type text/plain");
+    stream(0, "append pages/text a");
+    assertThat(stream(0, "read pages/text --output json")).containsPattern("\"base64\":\"Y...\"}");
+
+    stream(0, "create pages/edit --fork-of pages --fork-offset " + ends.get(1));
+    assertThat(stream(0, "read pages/edit")).isEqualTo("0\n1\n");
+  }
+
+  @Test
+  void theCommandChangesALifetime() {
+    stream(0, "create aging --ttl 1h");
+    assertThat(stream(0, "lifetime aging")).isEqualTo("expires 3600 s after its last use\n");
+    stream(0, "lifetime aging --expires-at 2999-01-01T01:00+01");
+    assertThat(stream(0, "lifetime aging")).isEqualTo("expires at 2999-01-01T00:00:00Z\n");
+    stream(0, "lifetime aging --keep");
+    assertThat(stream(0, "lifetime aging")).isEqualTo("never expires\n");
+    assertThat(stream(1, "lifetime absent --ttl 1h")).contains("there is no stream");
+  }
+
+  @Test
+  void theListWatchesAPrefix() {
+    stream(0, "create watched/a");
+    List<String> arguments =
+        List.of("stream", "list", "watched/", "--watch", "--url", "" + master.url());
+    ReplogProcess watch = PROCESSES.add("watch", ReplogProcess.SMALL, arguments, Map.of());
+    watch.start();
+    Wait.until("the list is whole", TestNode.TO_START, () -> watch.output().contains("synced"));
+    stream(0, "delete watched/a");
+    Wait.until("the deletion shows", TestNode.TO_START, () -> watch.output().contains("deleted"));
+    watch.stop();
+    assertThat(watch.output())
+        .containsPattern("stream   watched/a .* 0 appends, open, .*\nsynced\ndeleted  watched/a\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          read s --before -1                   | --before needs --last
+          read s --last 1 --before=            | --before is ''
+          read s --last 1 --limit 1            | either --limit or --last
+          read s --limit 0                     | --limit must be 1 or more
+          create s --fork-offset -1            | --fork-offset needs --fork-of
+          create s --fork-of t --type a/b      | leave out --type
+          lifetime s --keep --ttl 1h           | give only one of
+          lifetime s --expires-at tomorrow     | it must be a time with its zone
+          lifetime s --expires-at 3600         | which has passed
+          list chat --watch                    | must end with a slash
+          """)
+  void aWrongUseOfPagesForksLifetimesOrTheWatchIsNamed(String line, String cause) {
+    assertThat(stream(2, line)).contains(cause);
   }
 
   @Test

@@ -1,4 +1,4 @@
-// The view Streams: totals, a list with their sizes and their readers' lag, and the newest appends of one of them.
+// The view Streams: totals, a list with their sizes and their readers' lag, and the appends of one of them.
 import { byId, h, option, setOption, short, show } from './dom.js';
 import { cluster, onCluster } from './cluster.js';
 import { count, encodedName, number, size, textOf } from './format.js';
@@ -15,11 +15,15 @@ const LAST = 20;
 const KEPT = 20_000;
 /** After this many incomplete pages in a row, the page skips to the newest appends. */
 const MOST_BEHIND = 4;
+const OLD_NODE = 'Older appends need nodes of 0.12.0 or later.';
 
 /** The value of `after` for each page before the shown one, and for that one. */
 let pages = [''];
 let next = null;
-/** The shown stream: {name, offset, text, state, behind, decoder, skipped, isStale}; null if there is none. */
+/**
+ * The shown stream; null if there is none. It has {name, offset, text, state, behind, decoder, skipped, isStale}, and for
+ * its older appends {type, pieces, note, isPaused, isLoading}.
+ */
 let live = null;
 /** Ends the pause of the list. */
 let wake = () => {};
@@ -98,34 +102,108 @@ async function followList() {
 async function followStream(one) {
   while (live === one) {
     await seen();
-    try {
-      const isNew = one.offset === null || one.behind > MOST_BEHIND || one.isStale;
-      one.isStale = false;
-      const { headers, bytes } = await askForBytes(`v1/stream/${encodedName(one.name)}?${isNew ? `last=${LAST}` : `offset=${one.offset}`}`);
-      if (isNew) Object.assign(one, { text: '', behind: 0, decoder: new TextDecoder() });
-      one.text = (one.text + textOf(headers.get('Content-Type') ?? '', bytes, KEPT, one.decoder)).slice(-KEPT);
-      one.offset = headers.get('Stream-Next-Offset');
-      one.behind = headers.has('Stream-Up-To-Date') ? 0 : one.behind + 1;
-      one.state = headers.has('Stream-Closed') ? 'closed' : 'live';
-    } catch (refused) {
-      one.state = refused.message;
-      one.offset = null;
-    }
+    if (!one.isPaused) await readNewer(one);
     if (live === one) drawLive();
     await pause(one.state === 'live' ? LIVE_EVERY : 10 * LIVE_EVERY);
   }
 }
 
+async function readNewer(one) {
+  const isNew = one.offset === null || one.behind > MOST_BEHIND || one.isStale;
+  one.isStale = false;
+  try {
+    const { headers, bytes } = await askForBytes(`v1/stream/${encodedName(one.name)}?${isNew ? `last=${LAST}` : `offset=${one.offset}`}`);
+    if (one.isPaused) {
+      one.isStale ||= isNew;
+      return;
+    }
+    if (isNew) Object.assign(one, { text: '', behind: 0, decoder: new TextDecoder(), pieces: [], note: '' });
+    one.type = headers.get('Content-Type') ?? '';
+    const text = textOf(one.type, bytes, KEPT, one.decoder);
+    const end = headers.get('Stream-Next-Offset');
+    if (isNew || end !== one.offset) keep(one, { start: headers.get('Replog-Start-Offset'), bytes, length: text.length });
+    one.text = (one.text + text).slice(-KEPT);
+    one.offset = end;
+    one.behind = headers.has('Stream-Up-To-Date') ? 0 : one.behind + 1;
+    one.state = headers.has('Stream-Closed') ? 'closed' : 'live';
+  } catch (refused) {
+    one.state = refused.message;
+    one.offset = null;
+  }
+}
+
+/** Keeps the responses from which the shown text comes, so that older text can join it without a gap. */
+function keep(one, piece) {
+  one.pieces.push(piece);
+  let length = one.pieces.reduce((sum, each) => sum + each.length, 0);
+  while (length - one.pieces[0].length >= KEPT) {
+    length -= one.pieces.shift().length;
+    one.note = '';
+  }
+}
+
+/** Decodes all pieces together, because two of them may share the bytes of a character. */
+function wholeText({ type, pieces }) {
+  const decoder = new TextDecoder();
+  return pieces.map(({ bytes }) => textOf(type, bytes, bytes.length, decoder)).join('');
+}
+
+/**
+ * Reads the page before the oldest piece.
+ * @returns {Promise<string | null>} why it has added no piece; null if it has added one
+ */
+async function readOlder({ name, pieces }) {
+  const before = pieces[0].start;
+  if (before === null) return OLD_NODE;
+  try {
+    const { headers, bytes } = await askForBytes(`v1/stream/${encodedName(name)}?last=${LAST}&before=${before}`);
+    const start = headers.get('Replog-Start-Offset');
+    if (start === null) return OLD_NODE; // that node has ignored `before`, and has sent the newest appends
+    if (start === headers.get('Stream-Next-Offset')) return 'The stream has no older appends.';
+    pieces.unshift({ start, bytes, length: 0 });
+    return null;
+  } catch (refused) {
+    return refused.problem?.resumeOffset ? 'The stream has forgotten its older appends.' : `Loading older appends failed: ${refused.message}`;
+  }
+}
+
+/** Adds older text above the shown one. The page then stops following, because new text would displace the older. */
+async function showOlder(one) {
+  if (one.isLoading) return;
+  const wasPaused = one.isPaused;
+  Object.assign(one, { isLoading: true, isPaused: true, note: 'Loading older appends …' });
+  drawLive();
+  const hasHiddenText = wholeText(one).length > one.text.length;
+  const obstacle = hasHiddenText ? null : await readOlder(one);
+  if (obstacle === null) one.text = wholeText(one).slice(-one.text.length - KEPT);
+  Object.assign(one, { isLoading: false, isPaused: wasPaused || obstacle === null, note: obstacle ?? 'Scroll up for the older appends.' });
+  if (live === one) drawLive();
+}
+
 function drawLive() {
   const text = byId('stream-text');
   text.hidden = live === null;
+  byId('stream-pager').hidden = !live?.pieces;
+  byId('stream-follow').hidden = !live?.isPaused;
+  const note = byId('stream-note');
+  if (note.textContent !== (live?.note ?? '')) note.textContent = live?.note ?? '';
   show(byId('stream-state'), ...(live === null ? [h('span', { class: 'mute' }, 'Choose a stream to follow its content.')]
-    : [h('strong', {}, short(live.name, 80)), ' ', h('span', { class: 'mark' }, live.state)]));
-  const shown = short(live?.text ?? '', 8 * KEPT);
+    : [h('strong', {}, short(live.name, 80)), ' ', h('span', { class: 'mark' }, live.isPaused ? 'paused' : live.state)]));
+  const shown = short(live?.text ?? '', Infinity);
   if (text.textContent === shown) return;
-  const isAtEnd = text.scrollHeight - text.scrollTop - text.clientHeight < 8;
+  const fromEnd = text.scrollHeight - text.scrollTop;
+  const isAtEnd = fromEnd - text.clientHeight < 8;
   text.textContent = shown;
-  if (isAtEnd) text.scrollTop = text.scrollHeight;
+  if (live?.isPaused) text.scrollTop = text.scrollHeight - fromEnd;
+  else if (isAtEnd) text.scrollTop = text.scrollHeight;
+}
+
+/** Shows the newest appends of a stream, or with null none. */
+function choose(name) {
+  live = name === null ? null : { name, offset: null, text: '', state: 'loading …', behind: 0 };
+  drawLive();
+  wake();
+  if (live) followStream(live);
 }
 
 /** Shows the prefix and the stream that the address names. */
@@ -137,12 +215,8 @@ function arrive() {
     turnTo(['']);
   }
   if (name === (live?.name ?? null)) return;
-  live = name === null ? null : { name, offset: null, text: '', state: 'loading …', behind: 0 };
-  drawLive();
-  wake();
-  if (!live) return;
-  followStream(live);
-  byId('h-stream').scrollIntoView({ block: 'nearest' });
+  choose(name);
+  if (live) byId('h-stream').scrollIntoView({ block: 'nearest' });
 }
 
 function turnTo(chosen) {
@@ -165,6 +239,18 @@ function drawSummary() {
   ]));
 }
 
+/** This module creates the buttons, because during an upgrade the page may come from a version that lacks them. */
+function addPager() {
+  const followAgain = () => {
+    byId('stream-text').focus(); // the button disappears
+    choose(live.name);
+  };
+  byId('stream-text').before(h('div', { class: 'buttons pager', id: 'stream-pager' },
+    h('button', { type: 'button', class: 'quiet', id: 'stream-older', onclick: () => showOlder(live) }, 'Older'),
+    h('button', { type: 'button', class: 'quiet', id: 'stream-follow', onclick: followAgain }, 'Follow again'),
+    h('span', { class: 'hint', id: 'stream-note', role: 'status' })));
+}
+
 export function start() {
   byId('stream-prefix').addEventListener('input', () => {
     setOption('prefix', byId('stream-prefix').value || null);
@@ -172,6 +258,7 @@ export function start() {
   });
   byId('streams-next').addEventListener('click', () => next !== null && turnTo([...pages, next]));
   byId('streams-before').addEventListener('click', () => pages.length > 1 && turnTo(pages.slice(0, -1)));
+  addPager();
   onCluster(drawSummary);
   onArrival(arrive);
   drawLive();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.ColorScheme;
 import io.replog.core.stream.StreamName;
@@ -16,6 +17,7 @@ import io.replog.it.harness.TestNode;
 import io.replog.it.harness.Wait;
 import java.time.Duration;
 import java.util.Map;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -156,6 +158,76 @@ class DashboardStreamsIT {
     assertThat(page.locator("#stream-text")).containsText("<script>");
     page.goBack();
     assertThat(page.locator("#stream-text")).hasText("41 0a");
+  }
+
+  @Test
+  void olderPagesBackToTheBeginningAndKeepsTheReadersPlace() {
+    write("PUT", "story", "text/plain", "");
+    StringBuilder story = new StringBuilder();
+    for (int i = 0; i < 50; i++) {
+      // the page shows only a part of the long append at first
+      String text = ("é " + i + "\n").repeat(i == 45 ? 5000 : 1);
+      story.append(text);
+      write("POST", "story", "text/plain", text);
+    }
+    page =
+        chromium.open(
+            cluster.master().url().resolve("/?view=streams&stream=story"), 1280, ColorScheme.LIGHT);
+    Locator text = page.locator("#stream-text");
+    Locator older = page.locator("#stream-older");
+    Locator note = page.locator("#stream-note");
+    assertThat(text).containsText("é 49");
+    String fromEnd = "text => text.scrollHeight - text.scrollTop";
+    text.evaluate("text => { text.scrollTop = 100; }");
+    Object place = text.evaluate(fromEnd);
+
+    older.press("Enter");
+    assertThat(text).containsText("é 30");
+    write("POST", "story", "text/plain", "the end");
+    String shown = text.textContent();
+    pressOlderWith(
+        route -> route.fulfill(new Route.FulfillOptions().setBody("the newest appends")),
+        "Older appends need nodes of 0.12.0 or later.");
+    pressOlderWith(
+        route -> route.fulfill(problem(503, "{\"detail\":\"" + MARKUP + "\"}")),
+        "Loading older appends failed: " + MARKUP);
+    pressOlderWith(
+        route -> route.fulfill(problem(410, "{\"resumeOffset\":\"7\"}")),
+        "The stream has forgotten its older appends.");
+    assertThat(chromium.newErrors()).hasSize(2).allMatch(error -> error.contains("before="));
+    assertThat(text.textContent()).isEqualTo(shown);
+
+    for (String oldest : new String[] {"é 10", "é 0"}) {
+      page.keyboard().press("Enter");
+      assertThat(text).containsText(oldest);
+    }
+    page.keyboard().press("Enter");
+    assertThat(note).hasText("The stream has no older appends.");
+    assertThat(text.textContent()).isEqualTo(story.toString());
+    assertThat(text.evaluate(fromEnd)).isEqualTo(place);
+    assertThat(older).isFocused();
+    assertThat(page.locator("#stream-state")).containsText("paused");
+    Chromium.assertAccessibleAtEverySize(page, "older appends");
+
+    page.locator("#stream-follow").press("Enter");
+    assertThat(text).containsText("the end");
+    assertThat(text).isFocused();
+    assertThat(page.locator("#stream-state")).containsText("live");
+  }
+
+  /** Presses the focused button while its request gets another response, and awaits the note. */
+  private void pressOlderWith(Consumer<Route> response, String note) {
+    page.route(Pattern.compile("before="), response);
+    page.keyboard().press("Enter");
+    assertThat(page.locator("#stream-note")).hasText(note);
+    page.unrouteAll();
+  }
+
+  private static Route.FulfillOptions problem(int status, String body) {
+    return new Route.FulfillOptions()
+        .setStatus(status)
+        .setContentType("application/problem+json")
+        .setBody(body);
   }
 
   @Test

@@ -96,7 +96,7 @@ class StreamWatchTest {
         .hasStackTraceContaining("the claim replog.list, and nodes of 0.12.0");
 
     node.answers(200, EVENTS, SYNCED);
-    node.answers(400, PROBLEM, "{\"detail\":\"unknown parameter \\\"live\\\"; allowed are\"}");
+    node.answers(406, PROBLEM, "{}");
     assertThatThrownBy(() -> client.watch("", this::note))
         .hasMessage("A watch needs nodes of 0.12.0 or later");
 

@@ -189,10 +189,9 @@ class ClientsPageIT {
     }
   }
 
-  /** These recipes need a node with tokens. {@link ChatExampleIT} polls over a takeover. */
+  /** This recipe needs a node with tokens. {@link ChatExampleIT} polls over a takeover. */
   @Test
-  void aUserGetsOnlyHerOwnChatsAndOrders() throws Exception {
-    int ports = Ports.free(2);
+  void aUserGetsOnlyHerOwnChats() throws Exception {
     Path files = Files.createDirectories(processes.newDirectory("trust"));
     Path secret = Files.writeString(files.resolve("jwt-secret"), TestJwt.SECRET + "\n");
     String token = "token-of-the-backend";
@@ -208,7 +207,6 @@ class ClientsPageIT {
                 "REPLOG_CLUSTER_SECRET_FILE",
                 "" + Files.writeString(files.resolve("secret"), "s".repeat(40)))
             .setting("REPLOG_TLS_REQUIRED", "false")
-            .setting("REPLOG_HTTP_ORIGINS", TestNode.url(ports) + "," + TestNode.url(ports + 1))
             .make()
             .master();
     node.start();
@@ -217,9 +215,6 @@ class ClientsPageIT {
     String setup = "cp '%s' .; export REPLOG_TOKEN=%s;".formatted(secret, token);
     assertThat(recipe("Private chats", node.url().toString(), setup).finish())
         .containsExactly("{ author: 'bob', text: 'Hello, Ann' }");
-    setup += "export REPLOG_URL=" + node.url() + ";";
-    runOrderService("js", setup + "exec node orders.mjs", ports, node, 101);
-    runOrderService("python", setup + "exec venv/bin/python orders.py", ports + 1, node, 2);
 
     TestCertificates.write(secret, "s".repeat(40));
     Wait.until(
@@ -233,38 +228,6 @@ class ClientsPageIT {
         PATIENCE,
         () -> node.api().get(CHAT, old).body().contains("wrong signature"));
     node.process().kill();
-  }
-
-  private static void runOrderService(
-      String language, String line, int port, TestNode node, int orders) throws Exception {
-    String source = blocks("use/recipes.md", "An order service", language).getFirst();
-    String html = blocks("use/recipes.md", "An order service", "html").getFirst();
-    assertThat((source + html).lines().count()).as("lines in " + language).isLessThanOrEqualTo(60);
-    Program service =
-        programs.start(
-            line.substring(line.lastIndexOf(' ') + 1), source.replace("8090", "" + port), line);
-    Files.writeString(
-        service.directory().resolve("page.html"), html.replace(PRINTED, "" + node.url()));
-    NodeApi shop = new NodeApi(TestNode.url(port));
-    Wait.until("the service listens", PATIENCE, () -> shop.get("/replog/index.js").status() == 200);
-    shop.send("POST", "/?customer=anna", "text/plain", "not for ann".getBytes(UTF_8)).expect(200);
-
-    try (Page page =
-        chromium.open(URI.create(TestNode.url(port) + "/?customer=ann"), 800, ColorScheme.LIGHT)) {
-      page.setDefaultTimeout((double) PATIENCE.toMillis());
-      List<String> shipped = new ArrayList<>();
-      for (int order = 0; order < orders; order++) {
-        shop.send("POST", "/?customer=ann", "text/plain", ("<b>" + order).getBytes(UTF_8))
-            .expect(200);
-        shipped.add("<b>" + order + ": shipped");
-      }
-      page.locator("li:has-text('shipped')").nth(orders - 1).waitFor();
-      assertThat(page.locator("li").allTextContents()).containsExactlyInAnyOrderElementsOf(shipped);
-
-      shop.delete("/?customer=ann").expect(200);
-      page.waitForFunction("() => !document.querySelector('li')");
-    }
-    service.drain();
   }
 
   /** Random data stays long when it is compressed. */

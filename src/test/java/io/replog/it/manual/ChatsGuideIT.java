@@ -1,0 +1,429 @@
+package io.replog.it.manual;
+
+import static io.replog.it.harness.PrintedPrograms.blocks;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import com.microsoft.playwright.Page;
+import com.microsoft.playwright.options.ColorScheme;
+import io.replog.it.harness.Answer;
+import io.replog.it.harness.Chromium;
+import io.replog.it.harness.Json;
+import io.replog.it.harness.NodeApi;
+import io.replog.it.harness.Ports;
+import io.replog.it.harness.PrintedPrograms;
+import io.replog.it.harness.PrintedPrograms.Program;
+import io.replog.it.harness.Processes;
+import io.replog.it.harness.TestCluster;
+import io.replog.it.harness.TestNode;
+import io.replog.it.harness.Wait;
+import io.replog.trust.TestJwt;
+import java.io.IOException;
+import java.net.URI;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/**
+ * Runs the programs of {@code docs/use/chats.md}, and its page in Chromium. Only addresses, and in
+ * one test the TTLs, differ from the printed text. Each test has a customer of its own.
+ */
+@Tag("slow")
+@Timeout(400)
+class ChatsGuideIT {
+  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final String GUIDE = "use/chats.md";
+  private static final String TOKEN = "token-of-the-backend";
+
+  /** Sends one token for each line of input, and ignores its signal. An empty line ends it. */
+  private static final String TYPED_MODEL =
+      """
+      import { createInterface } from "node:readline";
+      const lines = createInterface(process.stdin)[Symbol.asyncIterator]();
+      export async function* model() {
+        for (let line; (line = (await lines.next()).value); ) yield line;
+      }
+      """;
+
+  private static final String DEATH_AFTER_CLOSING =
+      """
+      import { Client } from "replog";
+      const { closeStream } = Client.prototype;
+      Client.prototype.closeStream = async function (...all) {
+        await closeStream.apply(this, all);
+        process.kill(process.pid, "SIGKILL");
+      };
+      """;
+
+  /** Answers with all that it was given, and prints the question. */
+  private static final String ECHOING_MODEL =
+      """
+      export async function* model(messages) {
+        console.log(messages.at(-1).text);
+        yield `(${messages.map(({ text }) => text)})`;
+      }
+      """;
+
+  @RegisterExtension static final Processes processes = Processes.ofAllTests();
+  @AutoClose private static Chromium chromium;
+  private static NodeApi node;
+  private static Path secret;
+  private static NodeApi site;
+
+  @AutoClose private final PrintedPrograms programs = new PrintedPrograms(processes, Path.of(""));
+  private String customer;
+  private Page page;
+
+  @BeforeAll
+  static void startNode() throws IOException {
+    assumeTrue(
+        Files.exists(PrintedPrograms.LIBRARIES), "needs what src/build/outside-clients installs");
+    chromium = Chromium.start();
+    site = new NodeApi(TestNode.url(Ports.free()));
+    Path files = Files.createDirectories(processes.newDirectory("trust"));
+    secret = Files.writeString(files.resolve("jwt-secret"), TestJwt.SECRET + "\n");
+    TestNode master =
+        TestCluster.with(processes)
+            .secondaries(0)
+            .registering()
+            .setting("REPLOG_AUTH_JWT_SECRET_FILE", "" + secret)
+            .setting(
+                "REPLOG_AUTH_TOKENS_FILE",
+                "" + Files.writeString(files.resolve("tokens"), "app append " + TOKEN))
+            .setting(
+                "REPLOG_CLUSTER_SECRET_FILE",
+                "" + Files.writeString(files.resolve("secret"), "s".repeat(40)))
+            .setting("REPLOG_TLS_REQUIRED", "false")
+            .setting("REPLOG_HTTP_ORIGINS", "" + site.url())
+            .make()
+            .master();
+    master.start();
+    master.awaitReady();
+    node = new NodeApi(master.url(), TOKEN);
+  }
+
+  /** The workers of the next test must find no question of this one. */
+  @AfterEach
+  void closePageAndDeleteChats() {
+    if (page != null) {
+      Chromium.closeWindow(page);
+    }
+    streams("chats/").forEach(name -> node.delete("/v1/stream/" + name));
+  }
+
+  @Test
+  void anAnswerResumesAfterAReloadAndSurvivesAKilledWorker() throws Exception {
+    open("killed", server());
+    Program first = worker(TYPED_MODEL);
+    ask("Why?");
+    first.type("a1 ");
+    awaitDraft("a1 ");
+    page.reload();
+    awaitDraft("a1 ");
+    first.type("a2 ");
+    awaitDraft("a1 a2 ");
+    assertThat(post("/ask", Map.of("chat", chat(), "text", "And?")).expect(409).body())
+        .isEqualTo("wait for the answer");
+
+    first.process().destroyForcibly().waitFor();
+
+    finishAsTheOnlyAnswer(successor());
+  }
+
+  @Test
+  void aWorkerThatDiesAfterClosingItsStreamBlocksNothing() throws Exception {
+    open("closed", server());
+    Program first = worker(TYPED_MODEL + DEATH_AFTER_CLOSING);
+    ask("Why?");
+    first.type("a1 \n");
+    first.process().waitFor();
+    assertThat(firstAttempt().header("Stream-Closed")).hasValue("true");
+    assertThat(types()).containsExactly("question", "attempt");
+    awaitDraft("a1 ");
+
+    finishAsTheOnlyAnswer(successor());
+  }
+
+  @Test
+  void aFrozenWorkerThatWakesAfterItsLeaseChangesNothing() throws Exception {
+    open("frozen", server());
+    Program first = worker(TYPED_MODEL);
+    ask("Why?");
+    first.type("a1 ");
+    awaitDraft("a1 ");
+    signal("STOP", first);
+    Program second = successor();
+
+    first.type("a2 \n");
+    signal("CONT", first);
+    Wait.untilAsserted(
+        "the master refuses the late answer",
+        PATIENCE,
+        () -> assertThat(first.errors()).contains("attempt 1 has failed"));
+    assertThat(firstAttempt().body()).isEqualTo("[\"a1 \",\"a2 \"]");
+    assertThat(firstAttempt().header("Stream-Closed")).hasValue("true");
+
+    finishAsTheOnlyAnswer(second);
+  }
+
+  @Test
+  void aModelThatAlwaysFailsDoesNotBlockTheChat() throws Exception {
+    open("failing", server());
+    worker(ECHOING_MODEL.replace("yield", "if (messages.at(-1).text === 'bad') throw 'no'; yield"));
+    ask("bad");
+    awaitMessages("bad", "No answer came. Please ask again.");
+    assertThat(types()).filteredOn("attempt"::equals).hasSize(5);
+    ask("good");
+    awaitMessages("bad", "No answer came. Please ask again.", "good", "(bad,good)");
+  }
+
+  @Test
+  void anEditForksTheChatAndNoOldQuestionIsAnsweredAgain() throws Exception {
+    open("editor", server());
+    Program worker = worker(ECHOING_MODEL);
+    ask("a");
+    awaitMessages("a", "(a)");
+    ask("b");
+    awaitMessages("a", "(a)", "b", "(a,(a),b)");
+    String source = page.url();
+
+    edit(1, "c");
+    awaitMessages("a", "(a)", "c", "(a,(a),c)");
+    awaitIdlePool();
+    assertThat(types())
+        .containsExactly("question", "attempt", "answer", "question", "attempt", "answer");
+    edit(0, "d"); // an inherited question
+    awaitMessages("d", "(d)");
+
+    page.navigate(source);
+    awaitMessages("a", "(a)", "b", "(a,(a),b)");
+    awaitChats(3);
+    awaitIdlePool();
+    assertThat(worker.drain()).containsExactly("a", "b", "c", "d");
+  }
+
+  @Test
+  void theHistoryScrollsUpToItsBeginning() throws Exception {
+    open("reader", server());
+    String path = "/v1/stream/chats/reader/1-long";
+    node.put(path, "").expect(201);
+    List<String> texts = new ArrayList<>();
+    for (int number = 0; number < 120; number++) {
+      texts.add("text " + number);
+      String type = number % 2 == 0 ? "question" : "answer";
+      node.post(path, Json.object(Map.of("type", type, "text", texts.getLast()))).expect(204);
+    }
+
+    page.click("li a");
+    for (int from : new int[] {70, 20, 0}) {
+      awaitMessages(texts.subList(from, 120).toArray(String[]::new));
+      page.locator("hr").scrollIntoViewIfNeeded();
+    }
+  }
+
+  @Test
+  void aKeptChatOutlivesBothTtlsWithItsAnswers() throws Exception {
+    open("keeper", replaced(server(), "30 * 86_400_000", "8000"));
+    String source = replaced(printed("The worker", "js", 0), "3_600_000", "8000");
+    worker(source, printed("The worker", "js", 1));
+    ask("stay");
+    awaitMessages("stay", "You asked: stay");
+    page.click("#keep");
+    page.locator("li:has-text('kept')").waitFor();
+    page.click("#new");
+    ask("go");
+    awaitMessages("go", "You asked: go");
+    awaitChats(2);
+
+    page.click("#new"); // no page reads a chat now
+    Wait.until("one chat expires", PATIENCE, () -> streams("chats/keeper/").size() == 1);
+    Wait.until("the attempts expire", PATIENCE, () -> streams("answers/keeper/").isEmpty());
+    awaitChats(1);
+    page.click("li:has-text('kept') a");
+    awaitMessages("stay", "You asked: stay");
+  }
+
+  @Test
+  void aCustomerSeesOnlyHerOwnChatsAsTextUntilSheIsDeleted() throws Exception {
+    open("ann", server());
+    Program worker = worker(TYPED_MODEL);
+    worker.type("for Anna\n");
+    String other =
+        "chats/anna/" + post("/ask", "anna", Map.of("text", "secret")).expect(200).body();
+    awaitIdlePool();
+    String markup = "<img src=x onerror=alert(1)>";
+    ask(markup);
+    worker.type(markup);
+    awaitDraft(markup);
+    worker.type("");
+    awaitMessages(markup, markup);
+    edit(0, "fork");
+    worker.type("before ");
+    awaitDraft("before ");
+    awaitChats(2);
+
+    NodeApi user = new NodeApi(node.url(), post("/token", Map.of()).expect(200).body());
+    user.get("/v1/streams?prefix=chats/ann/").expect(200);
+    user.get("/v1/streams?prefix=chats/anna/").expect(403);
+    user.get("/v1/stream/" + other).expect(403);
+    post("/keep", Map.of("chat", "../anna/x")).expect(400);
+    post("/ask", Map.of("text", " ")).expect(400);
+    post("/ask", Map.of("chat", "absent", "text", "Hi")).expect(404);
+    post("/ask", "ann/x", Map.of("text", "Hi")).expect(400);
+
+    site.delete("/?customer=ann").expect(200);
+    awaitChats(0);
+    awaitMessages();
+    worker.type("after\n");
+    Wait.untilAsserted(
+        "the running attempt ends", PATIENCE, () -> assertThat(worker.errors()).isNotEmpty());
+    assertThat(streams("chats/")).containsExactly(other);
+    assertThat(streams("answers/ann/")).isEmpty();
+    assertThat(streams("answers/anna/")).hasSize(1);
+  }
+
+  /** Starts another worker, and waits until the page shows only that worker's first token. */
+  private Program successor() throws IOException {
+    Program worker = worker(TYPED_MODEL);
+    worker.type("b1 ");
+    awaitDraft("b1 ");
+    return worker;
+  }
+
+  private void finishAsTheOnlyAnswer(Program successor) throws IOException {
+    successor.type("b2 ");
+    awaitDraft("b1 b2 ");
+    awaitMessages("Why?");
+    successor.type("");
+    awaitMessages("Why?", "b1 b2 ");
+    awaitDraft("");
+    awaitIdlePool();
+    assertThat(types()).containsExactly("question", "attempt", "attempt", "answer");
+    page.reload();
+    awaitMessages("Why?", "b1 b2 ");
+    assertThat(page.textContent("#draft") + page.textContent("[role=alert]")).isEmpty();
+  }
+
+  private void open(String name, String server) throws IOException {
+    customer = name;
+    Path html =
+        Files.writeString(
+            secret.resolveSibling("page.html"),
+            replaced(printed("The page", "html", 0), "http://localhost:8080", "" + node.url()));
+    start("server.mjs", server, "cp '%s' '%s' .".formatted(secret, html));
+    Wait.until("the server listens", PATIENCE, () -> site.get("/replog/index.js").status() == 200);
+    page = chromium.open(URI.create(site.url() + "/?customer=" + name), 800, ColorScheme.LIGHT);
+    page.setDefaultTimeout((double) PATIENCE.toMillis());
+  }
+
+  private static String server() throws IOException {
+    return replaced(printed("The server", "js", 0), "8090", "" + site.url().getPort());
+  }
+
+  private Program worker(String model) throws IOException {
+    return worker(printed("The worker", "js", 0), model);
+  }
+
+  private Program worker(String source, String model) throws IOException {
+    Path file = Files.writeString(Files.createTempFile(secret.getParent(), "model", ""), model);
+    return start("worker.mjs", source, "cp '%s' model.mjs".formatted(file));
+  }
+
+  private Program start(String file, String source, String setup) throws IOException {
+    return programs.start(
+        file,
+        source,
+        "%s; REPLOG_URL=%s REPLOG_TOKEN=%s exec node %s".formatted(setup, node.url(), TOKEN, file));
+  }
+
+  private static void signal(String name, Program program) {
+    String line = "kill -%s %d".formatted(name, program.process().pid());
+    assertThat(processes.shell(Map.of(), line).exitCode()).isZero();
+  }
+
+  private static String printed(String heading, String language, int index) throws IOException {
+    return blocks(GUIDE, heading, language).get(index);
+  }
+
+  private static String replaced(String source, String old, String replacement) {
+    assertThat(source).containsOnlyOnce(old);
+    return source.replace(old, replacement);
+  }
+
+  private void ask(String text) {
+    page.waitForLoadState();
+    page.fill("input", text);
+    page.press("input", "Enter");
+    page.waitForFunction(
+        "(text) => [...document.querySelectorAll('.question')].at(-1)?.textContent === text"
+            + " && !document.querySelector('input').value",
+        text);
+  }
+
+  private void edit(int question, String text) {
+    page.evaluate("(text) => { window.prompt = () => text; }", text);
+    page.locator("button:text-is('Edit')").nth(question).click();
+  }
+
+  private void awaitDraft(String text) {
+    page.waitForFunction("(text) => document.querySelector('#draft')?.textContent === text", text);
+  }
+
+  private void awaitMessages(String... texts) {
+    page.waitForFunction(
+        "(texts) => JSON.stringify([...document.querySelectorAll('#history p')]"
+            + ".map((one) => one.textContent)) === JSON.stringify(texts)",
+        List.of(texts));
+  }
+
+  private void awaitChats(int count) {
+    page.waitForFunction("(count) => document.querySelectorAll('li').length === count", count);
+  }
+
+  private static void awaitIdlePool() {
+    Wait.until(
+        "the workers have finished every job",
+        PATIENCE,
+        () -> node.get("/v1/pools/answerer?prefix=chats/").json().number("appends") == 0);
+  }
+
+  private Answer post(String path, Map<String, String> body) {
+    return post(path, customer, body);
+  }
+
+  private static Answer post(String path, String customer, Map<String, String> body) {
+    return site.post(path + "?customer=" + customer, Json.object(body));
+  }
+
+  private String chat() {
+    return page.url().replaceFirst(".*chat=", "");
+  }
+
+  private List<Json> events() {
+    return node.get("/v1/stream/chats/" + customer + "/" + chat()).expect(200).json().list();
+  }
+
+  private List<String> types() {
+    return events().stream().map(event -> event.text("type")).toList();
+  }
+
+  private Answer firstAttempt() {
+    return node.get("/v1/stream/" + events().get(1).text("stream")).expect(200);
+  }
+
+  private static List<String> streams(String prefix) {
+    return node.get("/v1/streams?prefix=" + prefix).expect(200).json().list("streams").stream()
+        .map(stream -> stream.text("name"))
+        .toList();
+  }
+}

@@ -182,7 +182,11 @@ public final class BodyCollector {
     return new ProblemException(
         new Problem(
                 Kind.TOO_LARGE,
-                "a body may have at most " + limitBytes + " bytes, also unpacked and as UTF-8")
+                limitBytes == 0
+                    ? "this request takes no body"
+                    : "a body may have at most "
+                        + limitBytes
+                        + " bytes, also unpacked and as UTF-8")
             .with("allowed", limitBytes));
   }
 }

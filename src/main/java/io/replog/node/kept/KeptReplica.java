@@ -367,6 +367,10 @@ public final class KeptReplica {
         && inventory.isComplete(inventory.committedName());
   }
 
+  KeptState state() {
+    return state;
+  }
+
   boolean hearsAllSecondaries() {
     return peers.keySet().containsAll(secondaries());
   }

@@ -673,6 +673,17 @@ public final class SecondaryRole {
     }
   }
 
+  /** Called at every heartbeat. Without compaction, no master asks for the report above. */
+  public void reportOldMaster() {
+    String old = peers.oldNode();
+    KeptStatus status = old == null ? null : kept.reports().unasked();
+    for (IncomingLink peer : peers.all()) {
+      if (status != null && peer.link().peerVersion() != null) {
+        send(peer, status.withOldMaster(old));
+      }
+    }
+  }
+
   /** Called at every heartbeat. Standbys get the report too, so a new master has it at once. */
   public void reportFreeSpace() {
     statusReporter.freeSpace().ifPresent(report -> peers.all().forEach(peer -> send(peer, report)));

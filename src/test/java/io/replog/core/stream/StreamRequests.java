@@ -5,11 +5,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.replog.core.stream.StreamRequest.Append;
 import io.replog.core.stream.StreamRequest.Create;
 import io.replog.core.stream.StreamRequest.ForkOf;
+import io.replog.core.stream.StreamRequest.SetLifetime;
 
 /** Builds the actions of stream requests for tests, mostly for streams of plain text. */
 public final class StreamRequests {
   public static final String TEXT = "text/plain";
   public static final StreamRequest.Delete DELETE = new StreamRequest.Delete();
+  public static final SetLifetime KEEP = lifetime(null, null);
   public static final Append CLOSE = new Append(null, StreamBody.EMPTY, true, null, null);
 
   private StreamRequests() {}
@@ -24,6 +26,10 @@ public final class StreamRequests {
 
   public static Create expiring(Long ttlSeconds, Long expiresAtMillis) {
     return new Create(TEXT, StreamBody.EMPTY, false, ttlSeconds, expiresAtMillis, null);
+  }
+
+  public static SetLifetime lifetime(Long ttlSeconds, Long expiresAtMillis) {
+    return new SetLifetime(ttlSeconds, expiresAtMillis, null);
   }
 
   public static Create fork(String source, Offset offset, long subOffset) {

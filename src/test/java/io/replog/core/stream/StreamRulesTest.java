@@ -2,11 +2,13 @@ package io.replog.core.stream;
 
 import static io.replog.core.stream.StreamRequests.CLOSE;
 import static io.replog.core.stream.StreamRequests.DELETE;
+import static io.replog.core.stream.StreamRequests.KEEP;
 import static io.replog.core.stream.StreamRequests.TEXT;
 import static io.replog.core.stream.StreamRequests.append;
 import static io.replog.core.stream.StreamRequests.body;
 import static io.replog.core.stream.StreamRequests.expiring;
 import static io.replog.core.stream.StreamRequests.fork;
+import static io.replog.core.stream.StreamRequests.lifetime;
 import static io.replog.core.stream.StreamRequests.produce;
 import static io.replog.core.stream.StreamRequests.put;
 import static java.nio.charset.StandardCharsets.UTF_8;
@@ -50,6 +52,78 @@ class StreamRulesTest {
                 fork("other", null, 0)))
         .allSatisfy(other -> assertThat(send("s", other)).isInstanceOf(Conflict.class));
     assertThat(read("s")).isEqualTo("a");
+  }
+
+  @Test
+  void aNewLifetimeCountsFromItsChangeAndLeavesTheRestOfTheRow() {
+    send("s", expiring(10L, null));
+    send("s", produce("p", 0, 0, "a"));
+    StreamRow before = rows.get("s");
+
+    clockMillis += 5000;
+    assertThat(send("s", lifetime(2L, null)))
+        .isEqualTo(new StreamOutcome.LifetimeSet(before.end(), false));
+    assertThat(rules().millisUntilExpiry(rows.get("s"), 0)).isEqualTo(2200);
+    send("s", lifetime(null, 700L));
+    assertThat(rules().millisUntilExpiry(rows.get("s"), 100)).isEqualTo(600);
+    send("s", KEEP);
+    assertThat(rules().millisUntilExpiry(rows.get("s"), 100)).isEqualTo(Long.MAX_VALUE);
+    assertThat(rows.get("s").usedMillis()).as("the next master's clock").isEqualTo(clockMillis);
+    assertThat(rows.get("s"))
+        .usingRecursiveComparison()
+        .ignoringFields("settings.ttlSeconds", "usedMillis", "anchor", "producers")
+        .isEqualTo(before);
+    assertThat(rows.get("s").producers()).containsExactly(new Producer("p", 0, 0));
+    assertThat(read("s")).isEqualTo("a");
+  }
+
+  @Test
+  void aRepeatedLifetimeWritesOnlyTheUseOfATtl() {
+    send("kept", put("a"));
+    send("s", expiring(10L, null));
+    long anchor = rows.get("s").anchor();
+    int entries = log.size();
+    clockMillis += 5000;
+
+    assertThat(send("kept", KEEP)).isInstanceOf(StreamOutcome.LifetimeSet.class);
+    assertThat(log).hasSize(entries);
+    send("s", lifetime(10L, null));
+    assertThat(rules().millisUntilExpiry(rows.get("s"), 0)).isEqualTo(11_000);
+    assertThat(rows.get("s").anchor()).isEqualTo(anchor);
+  }
+
+  @Test
+  void aLifetimeNeedsALiveStreamAtTheExpectedOffset() {
+    assertThat(send("s", KEEP)).isEqualTo(new StreamOutcome.NotFound());
+    send("s", put("a"));
+    Offset first = end("s");
+    send("s", append("b"));
+    send("s", StreamRequests.CLOSE);
+
+    assertThat(send("s", new StreamRequest.SetLifetime(5L, null, first)))
+        .isEqualTo(new StreamOutcome.WrongOffset(end("s")));
+    assertThat(rows.get("s").settings().ttlSeconds()).isNull();
+    assertThat(send("s", new StreamRequest.SetLifetime(5L, null, end("s"))))
+        .isEqualTo(new StreamOutcome.LifetimeSet(end("s"), true));
+    send("fork", fork("s", null, 0));
+    send("s", StreamRequests.DELETE);
+    assertThat(send("s", KEEP)).isEqualTo(new StreamOutcome.Gone());
+  }
+
+  @Test
+  void aRepeatedCreationMustNameTheNewLifetimeUnlessAForkHasInheritedIt() {
+    send("s", expiring(10L, null));
+    send("fork", fork("s", null, 0));
+    send("s", KEEP);
+
+    assertThat(rows.get("fork").settings().ttlSeconds()).isEqualTo(10);
+    assertThat(send("s", expiring(10L, null))).isInstanceOf(Conflict.class);
+    assertThat(send("s", put(""))).isInstanceOf(Created.class);
+    assertThat(send("fork", fork("s", null, 0))).isInstanceOf(Created.class);
+    send("fork", lifetime(20L, null));
+    assertThat(send("fork", fork("s", null, 0))).isInstanceOf(Created.class);
+    var withOldTtl = new Create(null, StreamBody.EMPTY, false, 10L, null, new ForkOf("s", null, 0));
+    assertThat(send("fork", withOldTtl)).isInstanceOf(Conflict.class);
   }
 
   @Test

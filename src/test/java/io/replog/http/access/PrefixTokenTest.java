@@ -70,7 +70,9 @@ class PrefixTokenTest {
             .header("Content-Type", path.startsWith("/v1/") ? "text/plain" : "application/json")
             .method(
                 method,
-                method.startsWith("P") ? BodyPublishers.ofString("-1") : BodyPublishers.noBody())
+                method.startsWith("P") && !path.startsWith("/v1/lifetimes/")
+                    ? BodyPublishers.ofString("-1")
+                    : BodyPublishers.noBody())
             .build());
   }
 
@@ -94,7 +96,11 @@ class PrefixTokenTest {
       if (route.path().contains("{name") && !route.path().contains("/v1/leases/")) {
         String path =
             route.path().replaceAll("\\{name[^}]*}", "caf%C3%A9+/1").replace("{reader}", "r");
-        assertThat(send(api, route.method(), path).problem())
+        String[] ttl =
+            route.name().startsWith("PUT /v1/lifetimes/")
+                ? new String[] {"Stream-TTL", "60"}
+                : new String[0];
+        assertThat(send(api, route.method(), path, ttl).problem())
             .as(route.name())
             .isEqualTo("not-found");
       }
@@ -121,8 +127,7 @@ class PrefixTokenTest {
       assertThat(send(api, method, "/v1/readers/r/" + name).status()).as(method).isIn(400, 403);
     }
     assertThat(send(api, "POST", "/v1/leases/r/" + name).status()).isIn(400, 403);
-    var keep = api.request("/v1/lifetimes/" + name, "Authorization", "Bearer " + TOKEN).DELETE();
-    assertThat(api.send(keep.build()).status()).isIn(400, 403);
+    assertThat(send(api, "DELETE", "/v1/lifetimes/" + name).status()).isIn(400, 403);
     var cut =
         api.request("/v1/starts/" + name, "Authorization", "Bearer " + TOKEN)
             .PUT(BodyPublishers.ofString("0000000000000001-00000001"));

@@ -94,6 +94,91 @@ class StreamWriteTest {
     assertThat(streams.renewed.poll(30, TimeUnit.SECONDS)).isEqualTo("s");
   }
 
+  @Test
+  void aLifetimeReachesTheMasterAlsoThroughAStandby() throws IOException {
+    try (Api standby = Api.holding(Duration.ofMinutes(1))) {
+      standby.node.view = FakeNode.view(NodeRole.STANDBY, List.of());
+      recorded(standby)
+          .answer(StreamOutcome.refused(new Refusal.NotMaster("http://127.0.0.1:" + api.port())));
+      streams.answer(new StreamOutcome.LifetimeSet(END, true));
+      String path = "/v1/lifetimes/a%20b/c";
+      for (Api node : List.of(api, standby)) {
+        streams.requests.clear();
+        List<Answer> answers =
+            List.of(
+                send(node, "PUT", path, NONE, "Stream-TTL", "60", "If-Match", END.toString()),
+                send(node, "PUT", path, NONE, "Stream-Expires-At", "1970-01-01T00:00:02Z"),
+                send(node, "DELETE", path, NONE, "If-Match", "\"" + END + "\""));
+
+        for (Answer answer : answers) {
+          assertThat(answer.status()).isEqualTo(204);
+          assertThat(answer.header("Stream-Next-Offset")).isEqualTo(END.toString());
+          assertThat(answer.header("Stream-Closed")).isEqualTo("true");
+        }
+        assertThat(streams.requests).extracting(StreamRequest::name).containsOnly("a b/c");
+        assertThat(streams.requests)
+            .extracting(StreamRequest::action)
+            .containsExactly(
+                new StreamRequest.SetLifetime(60L, null, END),
+                new StreamRequest.SetLifetime(null, 2000L, null),
+                new StreamRequest.SetLifetime(null, null, END));
+      }
+    }
+  }
+
+  @Test
+  void aPageSeesTheEndOfAStreamWhoseLifetimeItCannotChange() {
+    streams.answer(new StreamOutcome.WrongOffset(END));
+    Answer late = send(api, "DELETE", "/v1/lifetimes/s", NONE, "If-Match", "-1", "Origin", PAGE);
+
+    assertThat(late.status()).isEqualTo(412);
+    assertThat(late.header("Stream-Next-Offset")).isEqualTo(END.toString());
+    assertThat(late.header("Access-Control-Expose-Headers")).contains("Stream-Next-Offset");
+  }
+
+  @Test
+  void aKeepThatNoMasterTakesCountsAsAUse() throws InterruptedException {
+    streams.answer(StreamOutcome.refused(new Refusal.Overloaded(1)));
+
+    assertThat(send(api, "DELETE", "/v1/lifetimes/s", NONE).status()).isEqualTo(503);
+    assertThat(streams.renewed.poll(30, TimeUnit.SECONDS)).isEqualTo("s");
+  }
+
+  static Stream<Arguments> badLifetimes() {
+    String time = "2030-01-31T12:00:00Z";
+    return Stream.of(
+        bad("PUT", "s", "PUT needs the header Stream-TTL or Stream-Expires-At"),
+        bad("PUT", "s", "not both", "Stream-TTL", "1", "Stream-Expires-At", time),
+        bad("PUT", "s", "Stream-TTL must be a whole number", "Stream-TTL", "-1"),
+        bad("PUT", "s", "Stream-TTL must be a whole number", "Stream-TTL", "3153600001"),
+        bad("PUT", "s", "must not be repeated", "Stream-TTL", "1", "Stream-TTL", "2"),
+        bad("PUT", "s", "RFC 3339", "Stream-Expires-At", "tomorrow"),
+        bad("DELETE", "s", "DELETE takes neither", "Stream-TTL", "1"),
+        bad("DELETE", "s", "If-Match is not valid", "If-Match", "x"),
+        bad("DELETE", "__ds/clock", "reserves"));
+  }
+
+  @ParameterizedTest
+  @MethodSource("badLifetimes")
+  void aBadLifetimeGets400WithItsCause(
+      String method, String name, String cause, List<String> headers) {
+    Answer answer =
+        send(api, method, "/v1/lifetimes/" + name, NONE, headers.toArray(String[]::new));
+
+    assertThat(answer.status()).isEqualTo(400);
+    assertThat(answer.body()).contains(cause);
+    assertThat(streams.requests).isEmpty();
+  }
+
+  @Test
+  void aLifetimeTakesNoBody() {
+    Answer answer = send(api, "PUT", "/v1/lifetimes/s", DATA, "Stream-TTL", "1");
+
+    assertThat(answer.status()).isEqualTo(413);
+    assertThat(answer.body()).contains("takes no body");
+    assertThat(streams.requests).isEmpty();
+  }
+
   private static Arguments bad(String method, String name, String cause, String... headers) {
     return Arguments.of(method, name, cause, List.of(headers));
   }

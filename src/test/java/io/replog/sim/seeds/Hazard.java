@@ -45,6 +45,8 @@ public enum Hazard {
   TRIGGERED_FAULTS,
   /** Clients of named streams, beside those of messages. */
   STREAMS,
+  /** Clients change the lifetimes of their streams, beside live reads. */
+  LIFETIMES,
   /** Outages and pauses that are longer than a TTL, in a {@link MishapRun}. */
   OUTAGES,
   /** Small disks of unequal sizes that streams fill, in a {@link MishapRun}. */

@@ -147,6 +147,11 @@ public record Profile(
           .flatMap(plain -> Stream.of(plain, plain.withCompaction()))
           .toList();
 
+  /** Has the lifetimes of the {@link Swarm} without compaction, so its runs are far shorter. */
+  static final Profile LIFETIMES =
+      new Profile(
+          "lifetimes", 3, 3, Set.of(FAULTS, STOPS, Hazard.LIFETIMES), Duration.ofSeconds(40));
+
   private static final Profile WEEKS =
       new Profile("weeks", 2, 2, Set.of(Hazard.WEEKS), Duration.ofDays(14));
   private static final Profile IDLE =
@@ -184,7 +189,7 @@ public record Profile(
 
   private static Stream<Profile> known() {
     return Stream.of(
-            List.of(Swarm.PROFILE),
+            List.of(Swarm.PROFILE, LIFETIMES),
             ALL,
             WITH_COMPACTION,
             WITH_ABSENCES,

@@ -26,6 +26,7 @@ import io.replog.sim.retention.WeeksRun;
 import io.replog.sim.security.ByzantineRun;
 import io.replog.sim.storage.OldDamage;
 import io.replog.sim.streams.KeyFlood;
+import io.replog.sim.streams.LifetimeClients;
 import io.replog.sim.streams.StreamClients;
 import io.replog.storage.kept.Catalog;
 import java.time.Duration;
@@ -94,6 +95,7 @@ public final class Simulation {
   private final Nemesis nemesis;
   private final @Nullable LivenessPhase liveness;
   private final @Nullable SwarmFeatures swarm;
+  private final @Nullable LifetimeClients lifetimes;
   private final int clientCount;
   private final boolean steady;
   private long eventLimit;
@@ -208,6 +210,11 @@ public final class Simulation {
             ? new SwarmFeatures(
                 profile, clock, cluster, invariants, trace, new SplittableRandom(random.nextLong()))
             : null;
+    this.lifetimes =
+        profile.has(Hazard.LIFETIMES)
+            ? new LifetimeClients(
+                clock, cluster, invariants.log(), random.split(), streams.counts())
+            : null;
     trace.note("seed " + seed + " " + profile + " " + shape);
   }
 
@@ -241,6 +248,9 @@ public final class Simulation {
       if (swarm != null) {
         swarm.started(node);
       }
+      if (lifetimes != null) {
+        lifetimes.started(node);
+      }
     }
 
     @Override
@@ -248,6 +258,9 @@ public final class Simulation {
       super.afterTurn(node);
       if (swarm != null) {
         swarm.afterTurn(node);
+      }
+      if (lifetimes != null) {
+        lifetimes.afterTurn(node);
       }
       nemesis.afterTurn(node);
       lookForTakeover(node);
@@ -371,6 +384,9 @@ public final class Simulation {
     if (swarm != null) {
       swarm.start(nemesis);
     }
+    if (lifetimes != null) {
+      lifetimes.start(profile.length());
+    }
     until(profile.length().toNanos());
     nemesis.heal();
     if (swarm != null) {
@@ -404,6 +420,9 @@ public final class Simulation {
     if (profile.has(Hazard.OLD_DAMAGE)
         && !clock.until(AFTERMATH, () -> OldDamage.isRepaired(cluster))) {
       throw new Violation("7", "damage stays in a log that nobody reads");
+    }
+    if (lifetimes != null) {
+      lifetimes.finish(); // before the outage, after which a new master scans for expiries anyway
     }
     settle();
     if (steady && invariants.log().activations() != 1) {

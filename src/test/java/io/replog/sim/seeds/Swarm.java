@@ -18,6 +18,7 @@ import static io.replog.sim.seeds.Hazard.INJECTED_FAULTS;
 import static io.replog.sim.seeds.Hazard.LAGGING_FILES;
 import static io.replog.sim.seeds.Hazard.LASTING_FAULTS;
 import static io.replog.sim.seeds.Hazard.LATE_COMPACTION;
+import static io.replog.sim.seeds.Hazard.LIFETIMES;
 import static io.replog.sim.seeds.Hazard.LOST_DISKS;
 import static io.replog.sim.seeds.Hazard.MEMBERS;
 import static io.replog.sim.seeds.Hazard.OLD_DAMAGE;
@@ -39,6 +40,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -50,8 +52,17 @@ public final class Swarm {
   public static final Profile PROFILE =
       new Profile("swarm", 3, 4, Set.of(), Duration.ofSeconds(50));
 
-  static final List<Hazard> FEATURES =
+  private static final List<Hazard> FIRST_FEATURES =
       List.of(CUTS, CAPS, FORKS, EXPIRY, PRODUCERS, TRIMS, ERASURES, ARCHIVE);
+
+  /**
+   * Half of the seeds draw each of these, after everything else. So a new feature at the end of
+   * this list changes only the runs that draw it.
+   */
+  private static final List<Hazard> LAST_FEATURES = List.of(LIFETIMES);
+
+  static final List<Hazard> FEATURES =
+      Stream.concat(FIRST_FEATURES.stream(), LAST_FEATURES.stream()).toList();
 
   static final List<Hazard> MISHAPS =
       List.of(
@@ -105,7 +116,7 @@ public final class Swarm {
     SplittableRandom random = new SplittableRandom(~seed);
     Set<Hazard> hazards = EnumSet.of(Hazard.SWARM, Hazard.STREAMS, Hazard.COMPACTION);
     double featureShare = random.nextDouble(0.4, 0.95);
-    FEATURES.stream().filter(_ -> random.nextDouble() < featureShare).forEach(hazards::add);
+    FIRST_FEATURES.stream().filter(_ -> random.nextDouble() < featureShare).forEach(hazards::add);
     // a node fetches from the archive what its peers withhold, so most runs do without one
     if (random.nextBoolean()) {
       hazards.remove(ARCHIVE);
@@ -124,6 +135,7 @@ public final class Swarm {
             .forEach(hazards::add);
       }
     }
+    LAST_FEATURES.stream().filter(_ -> !random.nextBoolean()).forEach(hazards::add);
     return new Profile(PROFILE.name(), 3, 4, hazards, PROFILE.length());
   }
 

@@ -17,6 +17,7 @@ import io.replog.sim.harness.SimNode;
 import io.replog.sim.harness.Trace;
 import io.replog.sim.harness.Violation;
 import io.replog.sim.replication.Invariants;
+import io.replog.sim.streams.LifetimeInvariants;
 import io.replog.sim.streams.StreamText;
 import java.util.EnumSet;
 import java.util.List;
@@ -194,6 +195,9 @@ final class SwarmFeatures {
   }
 
   private void noteFeatures(StreamText text) {
+    if (text.name().startsWith(LifetimeInvariants.PREFIX)) {
+      return;
+    }
     Plain stream = model.at(text.entry().sequence()).get(text.name());
     note(Hazard.FORKS, text.has("fork"));
     note(Hazard.PRODUCERS, text.has("producer"));

@@ -3,6 +3,7 @@
 import asyncio
 import http.client
 import inspect
+import json
 import logging
 import os
 import queue
@@ -26,6 +27,7 @@ TOKEN = os.environ["NODE_TOKEN"]
 CA_FILE = os.environ["NODE_CA_FILE"]
 JWT_SECRET = os.environ["NODE_JWT_SECRET"]
 CHECKOUT = Path(__file__).parents[3]
+TABLE = json.loads((CHECKOUT / "src/test/resources/client-outcomes.json").read_bytes())
 WAIT = 40  # for an event; less than the 50 s for which the client bears silence
 
 for variable in list(os.environ):
@@ -56,6 +58,12 @@ class Reply:
             body = b"%x\r\n%s\r\n%s" % (len(body), body, b"" if self.is_cut else b"0\r\n\r\n")
         lines = [f"HTTP/1.1 {self.status} Status", *(f"{name}: {value}" for name, value in headers.items())]
         return "\r\n".join([*lines, "", ""]).encode() + body
+
+
+def reply_of(name):
+    answer = TABLE["answers"][name]
+    if "status" in answer:
+        return Reply(answer["status"], answer["headers"], answer["body"].encode(), is_cut="failure" in answer)
 
 
 def ask_node(method, path, body=b"", headers=None):

@@ -1,18 +1,17 @@
 """A write is stored, not stored, or unknown."""
 
 import importlib.util
-import json
 import os
 import random
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
+from operator import methodcaller
 from unittest import mock
 
-from support import CHECKOUT, PORT, TOKEN, URL, Reply, Test, first_then_node
+from support import CHECKOUT, PORT, TABLE, TOKEN, URL, Reply, Test, first_then_node, reply_of
 
 import replog
 
-TABLE = json.loads((CHECKOUT / "src/test/resources/client-outcomes.json").read_text())
 ERRORS = {
     None: type(None),
     "unknown": replog.OutcomeUnknownError,
@@ -23,12 +22,13 @@ ERRORS = {
     "closed": replog.StreamClosedError,
     "other": replog.ReplogError,
 }
-
-
-def reply_of(name):
-    answer = TABLE["answers"][name]
-    if "status" in answer:
-        return Reply(answer["status"], answer["headers"], answer["body"].encode(), is_cut="failure" in answer)
+CALLS = {
+    "append": methodcaller("append", "a", 1),
+    "fork": methodcaller("fork", "source", "a"),
+    "setLifetime": methodcaller("set_lifetime", "a", ttl=60),
+    "last": methodcaller("read", "a", last=2),
+    "limit": methodcaller("read", "a", limit=2),
+}
 
 
 def stored_but(status):
@@ -46,17 +46,18 @@ class Blocking(Test):
         for case, (error, requests) in results:
             with self.subTest(case["name"]):
                 self.assertIs(type(error), ERRORS[case["error"]], error)
+                self.assertIn(case.get("text", ""), str(error))
                 if case["requests"] != "until-patience":
                     self.assertEqual(requests, case["requests"])
                 elif case not in alone:
                     self.assertGreaterEqual(requests, 2)
 
     def play(self, case):
-        script, seen = case["attempts"], []
+        script, seen, lookup = case["attempts"], [], case.get("lookup", case["call"] == "delete" and "page")
 
         def answer(request):
-            if case["call"] == "delete" and request.method == "GET":
-                return reply_of("page")
+            if lookup and request.method in ("GET", "HEAD"):
+                return reply_of(lookup)
             seen.append(request)
             if script[len(seen) :] == ["refused"]:
                 relay.close()
@@ -69,7 +70,7 @@ class Blocking(Test):
         short = 3 if case["error"] == "unknown" else 0.3  # that of a write in doubt includes its first attempt
         client = self.client(urls, None, patience=short if case["requests"] == "until-patience" else 60)
         try:
-            getattr(client, case["call"])(*(("a", 1) if case["call"] == "append" else ("a",)))
+            CALLS.get(case["call"], methodcaller(case["call"], "a"))(client)
             return None, len(seen)
         except replog.ReplogError as error:
             return error, len(seen)

@@ -20,7 +20,7 @@ function connect(id, name, { tokens, ...options }) {
     const { secret, read, ttlMs } = tokens.length > 1 ? tokens.shift() : tokens[0];
     return signToken(secret, read, { ttlMs });
   };
-  clients.set(name, new Client({ ...options, token: tokens && token, onWarning: (event) => say({ id: 0, event }) }));
+  clients.set(name, new Client({ token: tokens && token, ...options, onWarning: (event) => say({ id: 0, event }) }));
 }
 
 /** A value {"add": NAME} adds a stream. A number in place of the streams continues an earlier call. */
@@ -32,6 +32,10 @@ async function follow(id, client, [streams], { goesOn }) {
     say({ id, event: page });
     for (const value of page.values) if (value?.add) follower.add(value.add);
   }
+}
+
+async function watch(id, client, [prefix]) {
+  for await (const change of client.watch(prefix)) say({ id, event: change });
 }
 
 /** The value "bad" fails, and "hold" waits until the call "proceed" or until the handler must stop. */
@@ -63,7 +67,7 @@ async function serve({ id, client: name, call, args, options: { deadlineMs, ...o
   const client = clients.get(name);
   if (call === "connect") return connect(id, name, options);
   if (call === "proceed") return gates.get(args[0])();
-  if (["follow", "work", "produce"].includes(call)) return { follow, work, produce }[call](id, client, args, options);
+  if (["follow", "watch", "work", "produce"].includes(call)) return { follow, watch, work, produce }[call](id, client, args, options);
   if (call === "producer") return void producers.set(id, client.producer(args[0], options));
   if (call === "send") return void (await Promise.all(args[1].map((value) => producers.get(args[0]).send(value))));
   if (call === "flush") return producers.get(args[0]).flush();

@@ -67,7 +67,8 @@ def connect(id, name, tokens=None, **options):
         say(id=id, event="token")
         return replog.sign_token(**in_python(tokens.pop(0) if len(tokens) > 1 else tokens[0]))
 
-    clients[name] = (replog.Client if IS_BLOCKING else replog.AsyncClient)(**options, token=token if tokens else None)
+    options.setdefault("token", token if tokens else None)
+    clients[name] = (replog.Client if IS_BLOCKING else replog.AsyncClient)(**options)
     os.environ.pop("REPLOG_TLS_CA_FILE", None)  # only the first client uses TLS
 
 
@@ -88,6 +89,14 @@ async def follow(id, client, streams, goes_on=False):
     else:
         async for page in follower:
             take(page)
+
+
+async def watch(id, client, prefix):
+    if IS_BLOCKING:
+        await asyncio.to_thread(lambda: [say(id=id, event=change) for change in client.watch(prefix)])
+    else:
+        async for change in client.watch(prefix):
+            say(id=id, event=change)
 
 
 async def work(id, client, reader, prefix, **options):
@@ -158,7 +167,7 @@ async def serve(id, client, call, args, options):
             result = connect(id, client, **options)
         elif call == "proceed":
             result = gates[args[0]].set()
-        elif call in ("follow", "work", "produce"):
+        elif call in ("follow", "watch", "work", "produce"):
             result = await globals()[call](id, clients[client], *args, **options)
         elif call in ("producer", "send", "flush", "closeProducer"):
             result = await use_producer(id, clients[client], call, *args, **options)

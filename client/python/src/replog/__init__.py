@@ -16,23 +16,30 @@ from ._errors import (
     UnavailableError,
 )
 from ._follow import AsyncFollower, Follower
+from ._history import Append, HistoryPage
+from ._info import StreamDetails, StreamInfo
 from ._messages import Message
 from ._pages import BEGINNING, NOW, Page
 from ._sign import sign_token
-from ._streams import StreamInfo, StreamSettings
+from ._streams import StreamSettings
+from ._watch import AsyncWatcher, Change, Watcher
 from ._work import Job
 
 __all__ = [
     "BEGINNING",
     "NOW",
+    "Append",
     "AsyncClient",
     "AsyncFollower",
     "AsyncProducer",
+    "AsyncWatcher",
+    "Change",
     "Client",
     "ClientClosedError",
     "DecodeError",
     "Follower",
     "GoneError",
+    "HistoryPage",
     "Job",
     "LoggedOutError",
     "Message",
@@ -43,9 +50,11 @@ __all__ = [
     "Producer",
     "ReplogError",
     "StreamClosedError",
+    "StreamDetails",
     "StreamInfo",
     "StreamSettings",
     "TokenError",
     "UnavailableError",
+    "Watcher",
     "sign_token",
 ]

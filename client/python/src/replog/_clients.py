@@ -14,18 +14,21 @@ from typing import Any, ClassVar, Concatenate, ParamSpec, TypeVar, cast
 
 import httpx
 
-from . import _messages, _streams
+from . import _info, _lifetimes, _messages, _streams
 from ._batches import WAIT_AFTER_INTERRUPTION, AsyncProducer, Producer
 from ._callers import may_wait_for_senders
 from ._cluster import Cluster, Token
 from ._credentials import read_authority, read_token
 from ._errors import ReplogError
 from ._follow import AsyncFollower, Follower, Streams
+from ._history import HistoryPage, Read
 from ._json import Encoder
+from ._pages import Page
 from ._producers import Key
 from ._runtime import Asyncio, Blocking, Runtime, finish, iterate
 from ._streams import Create
 from ._transport import Transport
+from ._watch import AsyncWatcher, Watcher
 from ._work import TICK, Job, Worker, is_in_handler
 
 P = ParamSpec("P")
@@ -158,8 +161,12 @@ class Client(_Client):
     append_message = _blocking(_messages.append_message)
     read_messages = _iterating(_messages.read_messages)
     create = _blocking(_streams.create)
-    read = _blocking(_streams.read)
-    list_streams = _iterating(_streams.list_streams)
+    fork = _blocking(_streams.fork)
+    read = cast("Read[Page, HistoryPage]", _blocking(_streams.read))
+    info = _blocking(_info.info)
+    list_streams = _iterating(_info.list_streams)
+    set_lifetime = _blocking(_lifetimes.set_lifetime)
+    keep = _blocking(_lifetimes.keep)
     cut = _blocking(_streams.cut)
     close_stream = _blocking(_streams.close_stream)
     delete = _blocking(_streams.delete)
@@ -222,6 +229,20 @@ class Client(_Client):
         """
         return Follower(self._cluster, streams, on_error, deadline)
 
+    def watch(
+        self,
+        prefix: str = "",
+        *,
+        on_error: Callable[[ReplogError], object] | None = None,
+        deadline: float | None = None,
+    ) -> Watcher:
+        """Yields each stream under a prefix, then "synced", and then each change. The prefix is empty, or ends in "/".
+
+        `on_error` learns when the token function or a proxy fails, and the watcher then asks again.
+        Each loop ends without an error after `deadline`, and when the client is closed.
+        """
+        return Watcher(self._cluster, prefix, on_error, deadline)
+
     def work(
         self,
         reader: str,
@@ -254,8 +275,9 @@ class Client(_Client):
     def close(self) -> None:
         """Flushes the producers, closes the connections, and ends all waits.
 
-        Followers and workers return, and other calls raise an error. The flush takes at most one patience in all, and
-        no time in a signal handler. Raises an error if values remain, or a producer's failure that no call has raised.
+        Followers, watchers and workers return, and other calls raise an error. The flush takes at most one patience in
+        all, and no time in a signal handler. Raises an error if values remain, or a producer's failure that no call
+        has raised.
         """
         finish(self._close())
 
@@ -275,8 +297,12 @@ class AsyncClient(_Client):
     append_message = _method(_messages.append_message)
     read_messages = _method(_messages.read_messages)
     create = _method(_streams.create)
-    read = _method(_streams.read)
-    list_streams = _method(_streams.list_streams)
+    fork = _method(_streams.fork)
+    read = cast("Read[Coroutine[Any, Any, Page], Coroutine[Any, Any, HistoryPage]]", _method(_streams.read))
+    info = _method(_info.info)
+    list_streams = _method(_info.list_streams)
+    set_lifetime = _method(_lifetimes.set_lifetime)
+    keep = _method(_lifetimes.keep)
     cut = _method(_streams.cut)
     close_stream = _ending(_streams.close_stream)
     delete = _ending(_streams.delete)
@@ -324,6 +350,16 @@ class AsyncClient(_Client):
     ) -> AsyncFollower:
         """Like Client.follow."""
         return AsyncFollower(self._cluster, streams, on_error, deadline)
+
+    def watch(
+        self,
+        prefix: str = "",
+        *,
+        on_error: Callable[[ReplogError], object] | None = None,
+        deadline: float | None = None,
+    ) -> AsyncWatcher:
+        """Like Client.watch."""
+        return AsyncWatcher(self._cluster, prefix, on_error, deadline)
 
     async def work(
         self,

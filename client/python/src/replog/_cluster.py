@@ -6,7 +6,8 @@ import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Mapping
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
-from typing import TypeVar
+from functools import partial
+from typing import Any, TypeVar
 
 import httpx
 
@@ -89,6 +90,8 @@ class Request:
     was_seen: bool = False  # the client knew the stream at the call's start, or until its 404
     doubt: Stopwatch | None = None  # since the first such attempt began; a node remembers it only for a while
     body_after: Callable[["Request", ReplogError], bytes] | None = None  # returns the body of the next attempt
+    explain: Callable[[ReplogError], ReplogError | None] | None = None  # returns the error that a refusal stands for
+    wants_events: bool = False  # an event stream arrives unread, as an EventStream that the caller must close
     timeout: float = 50  # longer than a node waits for a majority or its archive
     until: float = math.inf  # the deadline
     patience: float | None = None  # in place of the client's
@@ -132,6 +135,10 @@ class Cluster:
     def is_closed(self) -> bool:
         return self.transport.closed_at is not None
 
+    def is_over(self, end: float) -> bool:
+        """Returns whether the loop of a follower or a watcher must end."""
+        return self.is_closed or time.monotonic() >= end
+
     def require_open(self, stream: str | None = None) -> None:
         if self.is_closed:
             raise named(ClientClosedError, "the client is closed", stream)
@@ -151,6 +158,15 @@ class Cluster:
         is_final = isinstance(error, LoggedOutError | ClientClosedError) or error.status == 403
         is_misdirected = error.status == 421 or not is_from_node(error.problem)
         return self._has_been_served and is_misdirected and not is_final  # or else the URL is wrong
+
+    async def outlast(
+        self, error: ReplogError, on_error: Callable[[ReplogError], object] | None, mishaps: int, end: float
+    ) -> None:
+        """Gives a mishap to `on_error`, and pauses. Raises any other error, and a mishap without `on_error`."""
+        if not on_error or not self.is_mishap(error):
+            raise error
+        await self.runtime.call(partial(on_error, error))
+        await self.transport.pause(min(pause_after(mishaps), end))
 
     @asynccontextmanager
     async def queue(self, request: Request, name: Hashable, width: int) -> AsyncIterator[None]:
@@ -181,7 +197,8 @@ class Cluster:
         try:
             result = await self._repeat_within_limit(request, parse)
             if request.stream:
-                self.seen.note(request.stream, exists=request.method != "DELETE")
+                is_deletion = request.method == "DELETE" and request.path.startswith("/v1/stream/")
+                self.seen.note(request.stream, exists=not is_deletion)
             return result
         except Exception as error:  # also that of the user's token function
             if request.stream and isinstance(error, NotFoundError):
@@ -244,7 +261,7 @@ class Cluster:
             spent = max(now - began, request.doubt.seconds() if request.doubt else 0) + resume - now
             if not (self._is_transient(result, request, failures) and (request.is_endless or spent < patience)):
                 if isinstance(result.error, UnavailableError):  # a call without patience would never get past this node
-                    self._put_last(url)
+                    self.put_last(url)
                 raise cause
             if now - began >= 1:
                 self._outages.note(result.error, now)
@@ -259,7 +276,7 @@ class Cluster:
     def _put_first(self, url: str) -> None:
         self._urls = sorted(self._urls, key=lambda other: other != url)
 
-    def _put_last(self, url: str) -> None:
+    def put_last(self, url: str) -> None:
         self._urls = sorted(self._urls, key=lambda other: other == url)
 
     def _until(self, request: Request) -> float:
@@ -316,16 +333,17 @@ class Cluster:
     ) -> T | Failure:
         query = {name: value for name, value in request.query.items() if value is not None}
         limits = request.timeout, self._until(request), request.outlives_close
+        parts: dict[str, Any] = {"params": query, "headers": headers, "content": request.body}
         try:
             response = await self.transport.exchange(
-                url, request.method, request.path, *limits, params=query, headers=headers, content=request.body
+                url, request.method, request.path, *limits, wants_events=request.wants_events, **parts
             )
         except (ValueError, httpx.InvalidURL):  # the request's own fault
             raise
         except BaseException as error:  # also a cancellation, which is how asyncio's timeouts end a call
             is_cut_short = not isinstance(error, NoResponse) or self.is_closed or time.monotonic() >= request.until
             if request.lane or not is_cut_short:  # a healthy node lets followers and workers wait too
-                self._put_last(url)
+                self.put_last(url)
             if not isinstance(error, NoResponse):
                 raise
             clear_frames(error)
@@ -335,7 +353,10 @@ class Cluster:
         self._membership.note(url, response.headers.get(HEADER))
         if not response.is_success:
             request.refusal_headers = response.headers
-            return refusal(self.transport.describe(url), response, request.stream)
+            failure = refusal(self.transport.describe(url), response, request.stream, request.method == "HEAD")
+            if request.explain:
+                failure.error = request.explain(failure.error) or failure.error
+            return failure
         try:
             return parse(response)
         except (LookupError, TypeError, ValueError) as error:

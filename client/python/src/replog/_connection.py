@@ -4,14 +4,16 @@ Requests take the whole way through httpx, because mocks and tracers hook into i
 """
 
 import ssl
-from contextlib import suppress
+from collections.abc import AsyncIterator, Callable, Iterator
+from contextlib import aclosing, closing, suppress
 from http.cookiejar import CookieJar
-from typing import Any
+from typing import Any, Final
 
 import httpcore
 import httpx
 import socksio
 
+from ._events import EVENTS_TYPE
 from ._proxies import Proxy, is_handshake, with_brackets
 from ._runtime import Runtime, finish
 from ._socket import Socket, Tls
@@ -48,17 +50,23 @@ class Connection:
             transport=transport, headers=_HEADERS, cookies=cookies, timeout=None, trust_env=False
         )
 
-    async def exchange(self, method: str, path: str, timeout: float, until: float, **parts: Any) -> httpx.Response:
+    async def exchange(
+        self, method: str, path: str, timeout: float, until: float, wants_events: bool, **parts: Any
+    ) -> httpx.Response:
+        """Reads the whole response. Only an event stream that the caller wants stays unread, and so open."""
         self.socket.begin_call(until)
         self.socket.timeout = self._network.timeout = timeout
         response = None
         try:
+            request = self._http.build_request(method, self.url + path, **parts)
             if isinstance(self._http, httpx.AsyncClient):
-                async with self._http.stream(method, self.url + path, **parts) as response:
-                    await response.aread()
+                response = await self._http.send(request, stream=True)
             else:
-                with self._http.stream(method, self.url + path, **parts) as response:
-                    response.read()
+                response = self._http.send(request, stream=True)
+            if wants_events and response.status_code == 200 and _has_events(response):
+                events, response = response, None
+                return events
+            await self._read(response)
             return response
         except httpx.LocalProtocolError as error:
             raise ValueError(f"the request is not valid: {error}") from error
@@ -69,8 +77,38 @@ class Connection:
             if response is not None:  # with its stream it forms a cycle, which keeps both bodies in memory
                 response.stream = httpx.ByteStream(b"")
 
+    async def _read(self, response: httpx.Response) -> None:
+        if self.loop:
+            async with aclosing(response):
+                await response.aread()
+        else:
+            with closing(response):
+                response.read()
+
     def __del__(self) -> None:
         self.socket.disown()
+
+
+class EventStream:
+    """The open body of a response without an end. No other request uses its connection."""
+
+    KEY: Final = "replog.events"
+    """Its place in the response's extensions."""
+
+    def __init__(self, connection: Connection, response: httpx.Response, close: Callable[[], None]) -> None:
+        self.url = connection.url
+        self.close = close
+        self._socket = connection.socket
+        self._parts: AsyncIterator[bytes] | Iterator[bytes]
+        self._parts = response.aiter_bytes() if connection.loop else response.iter_bytes()
+
+    async def read(self, timeout: float) -> bytes:
+        """Returns the next part, or no bytes at the end. Raises NoResponse."""
+        self._socket.timeout = timeout
+        try:
+            return next(self._parts, b"") if isinstance(self._parts, Iterator) else await anext(self._parts, b"")
+        except httpx.RequestError as error:
+            raise NoResponse(repr(error), was_sent=True) from error
 
 
 class _Network(httpcore.AsyncNetworkBackend, httpcore.AsyncNetworkStream):
@@ -146,6 +184,10 @@ class _BlockingNetwork(httpcore.NetworkBackend, httpcore.NetworkStream):
 
     def close(self) -> None:
         finish(self._network.aclose())
+
+
+def _has_events(response: httpx.Response) -> bool:
+    return str(response.headers.get("Content-Type")).startswith(EVENTS_TYPE)
 
 
 def _translated(error: OSError, kind: type[Exception], kind_of_timeout: type[Exception]) -> Exception:

@@ -1,12 +1,11 @@
 """Follows any number of streams over one connection."""
 
 import json
-import time
 from collections.abc import AsyncIterator, Callable, Container, Iterable, Iterator, Mapping
 from functools import partial
 from typing import Any
 
-from ._cluster import Cluster, pause_after, until
+from ._cluster import Cluster, until
 from ._errors import DecodeError, ReplogError, error_of, is_from_node, named
 from ._json import UNDECODABLE
 from ._pages import BEGINNING, Page, page_of, poll
@@ -60,12 +59,9 @@ class _Follower:
                 try:
                     wires, mishaps = await self._poll(group, wait_ms, end, takes_turns=len(groups) > 1), 0
                 except ReplogError as error:
-                    if self._is_over(end):
+                    if self._cluster.is_over(end):
                         return
-                    if not self._on_error or not self._cluster.is_mishap(error):
-                        raise
-                    await self._cluster.runtime.call(partial(self._on_error, error))
-                    await self._cluster.transport.pause(min(pause_after(mishaps := mishaps + 1), end))
+                    await self._cluster.outlast(error, self._on_error, mishaps := mishaps + 1, end)
                     continue
                 for wire in wires:
                     if self._cluster.is_closed:
@@ -80,9 +76,6 @@ class _Follower:
                     refused.discard(name)
                     if page := await self._take(name, wire):
                         yield page
-
-    def _is_over(self, end: float) -> bool:
-        return self._cluster.is_closed or time.monotonic() >= end
 
     async def _poll(self, group: dict[str, str], wait_ms: int, end: float, takes_turns: bool) -> list[dict[str, Any]]:
         alone = next(iter(group)) if len(group) == 1 else None
@@ -101,7 +94,7 @@ class _Follower:
             )
         except ReplogError as error:
             is_lost = "afterGap" in error.problem
-            if error.status == 503 and not is_lost and not self._is_over(end):
+            if error.status == 503 and not is_lost and not self._cluster.is_over(end):
                 return []  # a stream that waits for the archive must not stop those of the other polls
             if not is_from_node(error.problem) or not (error.status == 400 or is_lost):
                 raise

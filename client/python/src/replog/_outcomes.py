@@ -22,7 +22,7 @@ class Failure:
     is_untrusted: bool = False  # the client has rejected the node's certificate
 
 
-def refusal(sender: str, response: httpx.Response, stream: str | None) -> Failure:
+def refusal(sender: str, response: httpx.Response, stream: str | None, is_head: bool) -> Failure:
     """Judges a response whose status is not 2xx. Only a node's own problem says something about a stream."""
     status = response.status_code
     problem = {**_problem(response), "status": status}
@@ -33,7 +33,7 @@ def refusal(sender: str, response: httpx.Response, stream: str | None) -> Failur
     else:
         is_unknown = status in (408, 499) or (status >= 500 and status not in (501, 505))
         kind = UnavailableError if is_unknown or status in (421, 429) else ReplogError
-        text = f"{sender} has answered, but not as replog"
+        text = f"{sender} has {'refused a HEAD request' if is_head else 'answered, but not as replog'}"
         error = named(kind, f"{text} (HTTP {status})", stream, {"title": text, **problem})
     return Failure(error, True, is_unknown, _seconds(response.headers.get("Retry-After", "")))
 

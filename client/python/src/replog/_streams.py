@@ -1,10 +1,9 @@
-"""The requests to one stream, and the list of streams."""
+"""The requests to one stream."""
 
 import asyncio
 import math
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterable, Mapping
 from contextlib import asynccontextmanager, nullcontext, suppress
-from dataclasses import dataclass
 from functools import partial
 from typing import Any, TypedDict, TypeVar
 
@@ -25,20 +24,11 @@ from ._errors import (
     is_from_node,
     named,
 )
+from ._history import read_history
 from ._json import Encoder, decode, values_to_json
 from ._outcomes import is_framed
 from ._pages import BEGINNING, JSON, NOW, Page, page_of, path_of, poll
 from ._producers import Key, Producer, producer_of_key
-
-
-@dataclass(frozen=True)
-class StreamInfo:
-    name: str
-    content_type: str
-    offset: str
-    """The end of the stream."""
-    appends: int
-    closed: bool
 
 
 class StreamSettings(TypedDict, total=False):
@@ -56,7 +46,7 @@ T = TypeVar("T")
 
 _FENCED = "urn:replog:problem:producer-fenced"
 _ROUNDS_FOR_EARLIER_TASKS = 4
-_MODULES_WITH_WRITES = {f"{__package__}.{module}" for module in ("_batches", "_clients", "_streams")}
+_MODULES_WITH_WRITES = {f"{__package__}.{module}" for module in ("_batches", "_clients", "_lifetimes", "_streams")}
 
 
 async def create(
@@ -76,8 +66,49 @@ async def create(
     """
     settings = StreamSettings(ttl=ttl, max_appends=max_appends, max_bytes=max_bytes, max_age=max_age)
     request = _request("PUT", name, until(deadline), is_write=True)
-    async with _turn(cluster, name, request):
+    async with turn(cluster, name, request):
         await _create(cluster, name, content_type, settings, request)
+
+
+async def fork(
+    cluster: Cluster,
+    source: str,
+    name: str,
+    *,
+    at: str | None = None,
+    ttl: float | None = None,
+    deadline: float | None = None,
+) -> str:
+    """Creates a stream that begins with what the source has stored, unless that fork exists. Returns the fork's end.
+
+    at: the offset of the last append that the fork takes. The source's end by default.
+    ttl: the fork expires after this time without a use. By default it inherits the source's lifetime.
+    """
+    headers = {
+        "Stream-Forked-From": f"/v1/stream/{path_of(source)}",
+        "Stream-Fork-Offset": checked_at(at),
+        "Stream-TTL": None if ttl is None else str(seconds_of(ttl)),
+    }
+    request = _request("PUT", name, until(deadline), headers=headers, is_write=True)
+    async with turn(cluster, name, request):
+        return await cluster.send(request, _offset)
+
+
+def checked_at(at: str | None) -> str | None:
+    """Refuses an empty offset, which a proxy may drop with its header."""
+    if at == "":
+        raise ValueError("at must not be empty")
+    return at
+
+
+def seconds_of(ttl: float | None) -> int | None:
+    if ttl is None:
+        return None
+    if not isinstance(ttl, int | float) or isinstance(ttl, bool):  # False would count as 0, and so end the stream
+        raise TypeError(f"ttl must be a number of seconds, not {ttl!r}")
+    if not 0 <= ttl < math.inf:
+        raise ValueError(f"ttl must be a number of seconds from 0 on, not {ttl}")
+    return math.ceil(ttl)
 
 
 def settings_of(create: Create) -> StreamSettings | None:
@@ -122,16 +153,13 @@ async def append(
     settings: StreamSettings | None,
     deadline: float | None,
 ) -> str:
-    if at == "":
-        raise ValueError("at must not be empty")
+    checked_at(at)
     require_type(settings, content[1])
     producer = None if key is None or key is False else producer_of_key(key, name)
     request = _request("POST", name, until(deadline), is_write=True)
     request.body, request.headers = content[0], {"Content-Type": content[1], "If-Match": at}
-    async with _turn(cluster, name, request):
-        for buffer in cluster.transport.buffers(name):  # the earlier values of the stream's producers come first
-            if buffer.can_send() and may_wait_for_senders():
-                await buffer.settle(request.until)
+    async with turn(cluster, name, request):
+        await await_producers(cluster, name, request.until)
         response = await _send_once(cluster, name, request, content[1], producer, settings)
     if at and response.status_code == 204:
         # A duplicate gets the stream's end. A caller that went on from there would overlook the appends of others.
@@ -165,7 +193,7 @@ async def append_batch(
 async def ensure(cluster: Cluster, name: str, content_type: str, settings: StreamSettings, end: float) -> None:
     """Creates a stream for a producer without values. As for an append, a stream with other settings will do."""
     request = _request("GET", name, end, query={"offset": NOW})
-    async with _turn(cluster, name, request):
+    async with turn(cluster, name, request):
         if conflict := await _create_if_absent(cluster, name, content_type, settings, request):
             try:
                 await cluster.send(request, _offset)
@@ -173,8 +201,24 @@ async def ensure(cluster: Cluster, name: str, content_type: str, settings: Strea
                 raise conflict from None
 
 
-async def read(cluster: Cluster, name: str, offset: str = BEGINNING, *, deadline: float | None = None) -> Page:
-    """Returns all that the stream has after an offset, however long it is."""
+async def read(
+    cluster: Cluster,
+    name: str,
+    offset: str = BEGINNING,
+    *,
+    last: int | None = None,
+    before: str | None = None,
+    limit: int | None = None,
+    deadline: float | None = None,
+) -> Page:
+    """Returns all that the stream has after an offset, however long it is, or a number of appends with their offsets.
+
+    last: reads this many appends, the newest ones before `before`. Fewer mean that the stream has no older ones.
+    before: the `start` of a newer page, or the offset of an append, which the page then includes. The end by default.
+    limit: reads this many appends after the offset. Fewer mean that the stream has no newer ones.
+    """
+    if last is not None or before is not None or limit is not None:
+        return await read_history(cluster, name, offset, last, before, limit, until(deadline))
     values: list[Any] = []
     data, skipped, end = bytearray(), 0, until(deadline)
     while True:
@@ -187,32 +231,18 @@ async def read(cluster: Cluster, name: str, offset: str = BEGINNING, *, deadline
             return Page(name, values, bytes(data), offset, page.closed, skipped)
 
 
-async def list_streams(
-    cluster: Cluster, prefix: str = "", *, deadline: float | None = None
-) -> AsyncIterator[StreamInfo]:
-    """Yields all streams whose names begin with the prefix, sorted by name."""
-    after, end = None, until(deadline)
-    while True:
-        request = Request("GET", "/v1/streams", {"prefix": prefix, "after": after}, until=end)
-        streams, after = await cluster.send(request, _listed)
-        for stream in streams:
-            yield stream
-        if after is None:
-            return
-
-
 async def cut(cluster: Cluster, name: str, offset: str, *, deadline: float | None = None) -> None:
     """Makes the stream forget everything before an offset."""
     path, headers = f"/v1/starts/{path_of(name)}", {"Content-Type": "text/plain"}
     request = Request("PUT", path, {}, headers, offset.encode(), name, is_write=True, until=until(deadline))
-    async with _turn(cluster, name, request):
+    async with turn(cluster, name, request):
         await cluster.send(request, no_content)
 
 
 async def close_stream(cluster: Cluster, name: str, *, deadline: float | None = None) -> str:
     """Flushes the stream's producers, ends the stream for good, and returns its last offset. Its data stays."""
     request = _request("POST", name, until(deadline), headers={"Stream-Closed": "true"}, is_write=True)
-    async with _turn(cluster, name, request):
+    async with turn(cluster, name, request):
         await _flush_producers(cluster, name, request.until)
         return await cluster.send(request, _offset)
 
@@ -223,7 +253,7 @@ async def delete(cluster: Cluster, name: str, *, deadline: float | None = None) 
     Raises OutcomeUnknownError if the response is lost and the stream exists, because it may be a new one.
     """
     request = _request("DELETE", name, until(deadline), is_write=True, is_repeatable=False)
-    async with _turn(cluster, name, request):
+    async with turn(cluster, name, request):
         await _flush_producers(cluster, name, request.until)
         try:
             await cluster.send(request, no_content)
@@ -261,13 +291,20 @@ def after_earlier_tasks(write: Callable[[], Awaitable[T]]) -> Coroutine[Any, Any
 
 
 @asynccontextmanager
-async def _turn(cluster: Cluster, name: str, request: Request) -> AsyncIterator[None]:
+async def turn(cluster: Cluster, name: str, request: Request) -> AsyncIterator[None]:
     """Waits for the earlier writes of this event loop to the stream. The calls of threads have no order."""
     if not cluster.runtime.loop():
         yield
         return
     async with cluster.queue(request, ("writes to", name), 1):
         yield
+
+
+async def await_producers(cluster: Cluster, name: str, end: float) -> None:
+    """Lets the earlier values of the stream's producers come before a write."""
+    for buffer in cluster.transport.buffers(name):
+        if buffer.can_send() and may_wait_for_senders():
+            await buffer.settle(end)
 
 
 async def _flush_producers(cluster: Cluster, name: str, end: float) -> None:
@@ -398,12 +435,6 @@ async def _part_from_poll(cluster: Cluster, name: str, offset: str, end: float) 
             raise error_of(wire, name)
         return page_of(wire), wire["upToDate"]
     return Page(name, [], b"", offset, False, 0), True
-
-
-def _listed(response: httpx.Response) -> tuple[list[StreamInfo], str | None]:
-    page = response.json()
-    members = "name", "contentType", "offset", "appends", "closed"
-    return [StreamInfo(*(one[member] for member in members)) for one in page["streams"]], page["next"]
 
 
 def _request(method: str, name: str, end: float, **members: Any) -> Request:

@@ -15,7 +15,7 @@ from weakref import WeakSet, WeakValueDictionary
 
 import httpx
 
-from ._connection import Connection, NoResponse
+from ._connection import Connection, EventStream, NoResponse
 from ._gates import Gate
 from ._producers import Producers
 from ._proxies import proxy_for
@@ -43,6 +43,10 @@ class _Process:
         self.buffers: dict[str, set[Buffer]] = {}  # by stream
         self.failed: dict[Buffer, None] = {}  # the listed buffers that have failed, the oldest first
         self.cookies = CookieJar()  # of a load balancer
+
+    def discard(self, connection: Connection) -> None:
+        connection.socket.close()
+        self.busy.discard(connection)
 
 
 class Transport:
@@ -117,7 +121,7 @@ class Transport:
     async def exchange(
         self, url: str, method: str, path: str, timeout: float, until: float, outlives_close: bool, **parts: Any
     ) -> httpx.Response:
-        """Returns a whole response, or raises NoResponse. `timeout` is the longest silence, and `parts` go to httpx."""
+        """Returns a response, or raises NoResponse. `timeout` is the longest silence, and `parts` go to Connection."""
         send = partial(self._exchange, url, method, path, timeout, until, outlives_close, **parts)
         try:
             return await send()
@@ -133,7 +137,7 @@ class Transport:
     async def _exchange(
         self, url: str, method: str, path: str, timeout: float, until: float, outlives_close: bool, **parts: Any
     ) -> httpx.Response:
-        process, is_whole = self._process(), False
+        process, response = self._process(), None
         connection = self._take_idle(process, url) or Connection(
             self.runtime, url, self._trust, self._proxies[url], process.cookies
         )
@@ -142,16 +146,17 @@ class Transport:
             if self.closed_at is not None and not outlives_close:
                 raise NoResponse("the client is closed", was_sent=False)
             response = await connection.exchange(method, path, timeout, until, **parts)
-            is_whole = True
             return response
         finally:
-            if is_whole and connection.socket.is_open():
+            if response is not None and not response.is_closed:  # it stays busy, so that `close` ends it
+                events = EventStream(connection, response, partial(process.discard, connection))
+                response.extensions[EventStream.KEY] = events
+            elif response is not None and connection.socket.is_open():
                 connection.idle_since = time.monotonic()
                 process.busy.discard(connection)
                 process.idle.append(connection)
             else:
-                connection.socket.close()
-                process.busy.discard(connection)
+                process.discard(connection)
             if self.closed_at is not None:
                 _close_all(process.idle)
 

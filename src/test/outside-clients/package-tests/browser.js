@@ -3,8 +3,10 @@ import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
+import { createServer } from "node:http";
+import { json } from "node:stream/consumers";
 import { test } from "node:test";
-import { LIBRARIES, TOKEN, eventually, problem, project, relay, streamOf, valuesOf } from "./support.js";
+import { LIBRARIES, TOKEN, eventually, listen, problem, project, relay, streamOf, valuesOf } from "./support.js";
 
 const CHROMIUM = ["/usr/bin/chromium-headless-shell", "/usr/bin/chromium"].find(existsSync);
 const file = (type, body) => ({ status: 200, headers: { "content-type": type }, body });
@@ -72,4 +74,27 @@ test("the appends of a page or a worker to another origin share one preflight", 
   for (const name of Object.values(names)) {
     assert.deepEqual(api.requests.filter(({ url }) => url.endsWith(name)).map(({ method }) => method), ["OPTIONS", ...Array(5).fill("POST")]);
   }
+});
+
+test("a page watches a prefix over a connection that breaks inside an event", async (t) => {
+  const page = `<!doctype html><script type="module">
+    import { Client } from "/replog/index.js";
+    const seen = [];
+    for await (const { kind, name } of new Client({ urls: "/log" }).watch("p/")) if (seen.push(kind + " " + name) === 3) break;
+    await fetch("/report", { method: "POST", body: JSON.stringify(seen) });
+  </script>`;
+  const [stream, synced] = ['event: stream\ndata:{"name":"p/a","id":"1","offset":"1"}\n\n', "event: synced\ndata:{}\n\n"];
+  const bodies = [stream + synced + stream.slice(0, 30), synced];
+  let report;
+  const server = createServer(async (request, response) => {
+    const { url, socket } = request;
+    if (url === "/report") report = await json(request);
+    if (url.startsWith("/replog/")) return response.writeHead(200, { "content-type": "text/javascript" }).end(readFileSync(`${LIBRARIES}/replog/dist/${url.slice(8)}`));
+    if (!url.startsWith("/log/")) return response.writeHead(200, { "content-type": "text/html" }).end(page);
+    response.writeHead(200, { "content-type": "text/event-stream" }).write(bodies.shift());
+    if (bodies.length > 0) setTimeout(() => socket.destroy(), 2000); // Chromium drops what the page has not read by then
+  });
+  await browse(t, await listen(t, server), () => report);
+
+  assert.deepEqual(report, ["stream p/a", "synced p/", "deleted p/a"]);
 });

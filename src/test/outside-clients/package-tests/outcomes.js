@@ -20,6 +20,13 @@ const ERRORS = {
   closed: "StreamClosedError",
   other: "ReplogError",
 };
+const CALLS = {
+  append: (client) => client.append("a", 1),
+  fork: (client) => client.fork("source", "a"),
+  setLifetime: (client) => client.setLifetime("a", { ttlMs: 60_000 }),
+  last: (client) => client.read("a", { last: 2 }),
+  limit: (client) => client.read("a", { limit: 2 }),
+};
 
 function connectAsPage(options) {
   globalThis.document = {};
@@ -33,14 +40,14 @@ const refusal = await fetch(await unusedUrl()).catch((error) => error);
 assert.match(`${refusal.cause?.code ?? refusal.code ?? refusal.message}`, /refused/i);
 
 describe("each case of the table has its outcome", { concurrency: 8 }, () => {
-  const play = async (t, { call, attempts, requests, error, urls = 1, browser }) => {
+  const play = async (t, { call, attempts, requests, error, urls = 1, browser, lookup = call === "delete" && "page", text = "" }) => {
     // The client's calls of fetch count, because fetch itself repeats a request after 421.
     let [sent, tried] = [0, 0];
     const answerTo = (index) => answers[attempts[Math.min(index, attempts.length - 1)]];
-    const isProbe = ({ method }) => call === "delete" && method === "GET";
+    const isProbe = ({ method }) => lookup && ["GET", "HEAD"].includes(method);
     const server = createServer(async (request, response) => {
       await buffer(request);
-      const { status, headers, body, failure } = isProbe(request) ? answers.page : answerTo(sent - 1);
+      const { status, headers, body, failure } = isProbe(request) ? answers[lookup] : answerTo(sent - 1);
       if (failure === "close") return request.socket.destroy();
       response.writeHead(status, { ...headers, "Content-Length": body.length, Connection: "close" });
       if (failure === "cut") response.write(body.slice(0, body.length / 2), () => request.socket.end());
@@ -59,10 +66,11 @@ describe("each case of the table has its outcome", { concurrency: 8 }, () => {
     const options = { urls: ["one", "two"].slice(0, urls).map((path) => `${url}/${path}`), patienceMs, fetch: counted };
     const client = browser ? connectAsPage(options) : connect(options);
 
-    const thrown = await (call === "append" ? client.append("a", 1) : client[call]("a")).then(() => null, (failure) => failure);
+    const thrown = await (CALLS[call]?.(client) ?? client[call]("a")).then(() => null, (failure) => failure);
 
     assert.equal(thrown?.name ?? null, ERRORS[error] ?? null, thrown?.stack);
     if (thrown) assert.match(`${thrown.stream} ${thrown.message}`, /^a .*\ba: /);
+    if (thrown) assert.ok(thrown.message.includes(text), thrown.message);
     if (requests === "until-patience") assert.ok(tried >= 2);
     else assert.equal(sent, requests);
   };

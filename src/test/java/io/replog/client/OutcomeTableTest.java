@@ -26,6 +26,7 @@ class OutcomeTableTest {
     Json table = Json.read(Files.readString(Path.of("src/test/resources/client-outcomes.json")));
     return table.objects("cases").stream()
         .filter(one -> one.bool("browser") == null && one.bool("hasEpochs") == null)
+        .filter(one -> one.bool("isForPackages") == null)
         .map(one -> DynamicTest.dynamicTest(one.text("name"), () -> play(table, one)));
   }
 

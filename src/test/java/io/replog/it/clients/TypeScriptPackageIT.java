@@ -87,7 +87,7 @@ class TypeScriptPackageIT {
   }
 
   @ParameterizedTest(name = "{0}")
-  @ValueSource(strings = {"outcomes.js", "failover.js"})
+  @ValueSource(strings = {"outcomes.js", "failover.js", "history.js", "watch.js"})
   void theOutcomesHoldOnBun(String file) {
     Processes.Finished run = passes("\"$BUN\" test --timeout 120000 ./package-tests/" + file);
 
@@ -95,7 +95,7 @@ class TypeScriptPackageIT {
   }
 
   @ParameterizedTest(name = "{0}")
-  @ValueSource(strings = {"outcomes.js", "failover.js"})
+  @ValueSource(strings = {"outcomes.js", "failover.js", "history.js", "watch.js"})
   void theOutcomesHoldOnDeno(String file) {
     Processes.Finished run = passes("\"$DENO\" test --allow-all --no-check package-tests/" + file);
 

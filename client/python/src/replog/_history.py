@@ -1,0 +1,141 @@
+"""Reads a number of appends, backwards or forwards, each with its offset."""
+
+import base64
+import re
+from collections.abc import Awaitable, Callable, Mapping
+from dataclasses import dataclass, replace
+from functools import partial
+from typing import Any, Protocol, TypeVar, overload
+
+import httpx
+
+from ._cluster import Cluster, Request
+from ._errors import DecodeError, GoneError, named, too_old
+from ._json import decode
+from ._pages import BEGINNING, NOW, Page, path_of
+
+_EMPTY = re.compile(r"0+\D")  # the offset at which a stream without appends ends
+
+_Plain = TypeVar("_Plain", covariant=True)
+_History = TypeVar("_History", covariant=True)
+
+
+@dataclass(frozen=True)
+class Append:
+    offset: str
+    """The offset after this append."""
+    values: list[Any]
+    """Its messages, in a JSON stream."""
+    data: bytes
+    """Its bytes, in any other stream."""
+
+
+@dataclass(frozen=True)
+class HistoryPage(Page):
+    """The result of a read with `last` or `limit`."""
+
+    start: str
+    """The offset before this page. It is the `before` of the next older page."""
+    appends: list[Append]
+    """The oldest first."""
+
+
+class Read(Protocol[_Plain, _History]):
+    """The type of a client's method `read`, whose result depends on its options."""
+
+    @overload
+    def __call__(self, name: str, offset: str = BEGINNING, *, deadline: float | None = None) -> _Plain:
+        """Returns all that the stream has after an offset, however long it is."""
+
+    @overload
+    def __call__(self, name: str, *, last: int, before: str | None = None, deadline: float | None = None) -> _History:
+        """Returns the last appends before an offset, each with its offset."""
+
+    @overload
+    def __call__(self, name: str, offset: str = BEGINNING, *, limit: int, deadline: float | None = None) -> _History:
+        """Returns the first appends after an offset, each with its offset."""
+
+
+@dataclass(frozen=True)
+class _Part:
+    """One response, or several that follow each other."""
+
+    start: str
+    end: str
+    appends: list[Append]
+    skipped: int
+    closed: bool
+    is_at_end: bool
+
+    def before(self, newer: "_Part") -> "_Part":
+        return replace(newer, start=self.start, skipped=self.skipped, appends=self.appends + newer.appends)
+
+
+_Get = Callable[[Mapping[str, str | int]], Awaitable[_Part]]
+
+
+async def read_history(
+    cluster: Cluster, name: str, offset: str, last: int | None, before: str | None, limit: int | None, end: float
+) -> HistoryPage:
+    if last is None and before is not None:
+        raise ValueError("before needs last, the number of appends to read")
+    if last is not None and limit is not None:
+        raise ValueError("give last to read backwards or limit to read forwards, not both")
+    if last is not None and offset != BEGINNING:
+        raise ValueError("last takes no offset; before names the end of the page")
+
+    def get(query: Mapping[str, str | int]) -> Awaitable[_Part]:
+        request = Request("GET", f"/v1/stream/{path_of(name)}", {**query, "show": "appends"}, stream=name, until=end)
+        return cluster.send(request, partial(_part, name))
+
+    if last is None:
+        whole = await _forwards(get, offset, _count("limit", limit, 1))
+    else:
+        whole = await _backwards(get, NOW if before is None else before, _count("last", last, 0))
+    values = [value for one in whole.appends for value in one.values]
+    data = b"".join(one.data for one in whole.appends)
+    return HistoryPage(name, values, data, whole.end, whole.closed, whole.skipped, whole.start, whole.appends)
+
+
+def _count(option: str, value: object, least: int) -> int:
+    if not isinstance(value, int) or isinstance(value, bool):
+        raise TypeError(f"{option} must be a whole number, not {value!r}")
+    if value < least:
+        raise ValueError(f"{option} must be a whole number from {least} on, not {value}")
+    return value
+
+
+async def _forwards(get: _Get, offset: str, limit: int) -> _Part:
+    whole = await get({"offset": offset, "limit": limit})
+    while len(whole.appends) < limit and not whole.is_at_end:
+        whole = whole.before(await get({"offset": whole.end, "limit": limit - len(whole.appends)}))
+    return whole
+
+
+async def _backwards(get: _Get, before: str, last: int) -> _Part:
+    whole = older = await get({"last": last, "before": before})
+    while older.appends and len(whole.appends) < last and not _EMPTY.match(whole.start):
+        try:
+            older = await get({"last": last - len(whole.appends), "before": whole.start})
+        except GoneError as error:
+            if "resumeOffset" not in error.problem:
+                raise
+            break  # the stream has dropped the older appends meanwhile
+        whole = older.before(whole)
+    return whole
+
+
+def _part(name: str, response: httpx.Response) -> _Part:
+    headers = response.headers
+    end, closed = headers["Stream-Next-Offset"], "Stream-Closed" in headers
+    if not (start := headers.get("Replog-Start-Offset")):  # the node has ignored the parameters, and sent other data
+        raise too_old("a read with last or limit", name)
+    wire, cause = decode(response.content)
+    if cause:
+        raise named(DecodeError, cause, name)
+    appends = [
+        Append(one["offset"], one.get("messages", []), base64.b64decode(one.get("base64", "")))
+        for one in wire["appends"]
+    ]
+    skipped = int(headers.get("Replog-Skipped", 0))
+    return _Part(start, end, appends, skipped, closed, closed or "Stream-Up-To-Date" in headers)

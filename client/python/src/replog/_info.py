@@ -1,0 +1,115 @@
+"""What a node tells about streams without reading them."""
+
+from collections.abc import AsyncIterator, Mapping
+from dataclasses import dataclass
+from datetime import datetime, timezone
+from functools import partial
+from typing import Any
+
+import httpx
+
+from ._cluster import Cluster, Request, until
+from ._errors import ReplogError, UnavailableError
+from ._pages import NOW, path_of
+
+
+@dataclass(frozen=True)
+class StreamInfo:
+    """A stream in a list or a watch."""
+
+    name: str
+    content_type: str
+    offset: str
+    """The end of the stream."""
+    appends: int
+    closed: bool
+    ttl: int | None = None
+    """The stream expires after this time without a use."""
+    expires_at: datetime | None = None
+
+
+@dataclass(frozen=True)
+class StreamDetails:
+    """The result of `info`."""
+
+    name: str
+    content_type: str
+    offset: str
+    """The end of the stream."""
+    closed: bool
+    ttl: int | None
+    """The stream expires after this time without a use."""
+    expires_at: datetime | None
+    max_appends: int | None
+    max_bytes: int | None
+    max_age: int | None
+
+
+async def list_streams(
+    cluster: Cluster, prefix: str = "", *, deadline: float | None = None
+) -> AsyncIterator[StreamInfo]:
+    """Yields all streams whose names begin with the prefix, sorted by name."""
+    after, end = None, until(deadline)
+    while True:
+        request = Request("GET", "/v1/streams", {"prefix": prefix, "after": after}, until=end)
+        streams, after = await cluster.send(request, _listed)
+        for stream in streams:
+            yield stream
+        if after is None:
+            return
+
+
+async def info(cluster: Cluster, name: str, *, deadline: float | None = None) -> StreamDetails:
+    """Returns a stream's settings and its end. This does not count as a use, so it renews no TTL."""
+    return await look_up(cluster, name, until(deadline))
+
+
+async def look_up(cluster: Cluster, name: str, end: float) -> StreamDetails:
+    request = partial(Request, path=f"/v1/stream/{path_of(name)}", stream=name, until=end)
+    try:
+        return await cluster.send(request("HEAD"), partial(_details, name))
+    except ReplogError as error:
+        if not error.status or isinstance(error, UnavailableError):
+            raise
+    # The refusal of a HEAD has no body. That of a GET has the cause, and shows whether a node or a proxy has refused.
+    await cluster.send(request("GET", query={"offset": NOW}), partial(_details, name))
+    return await cluster.send(request("HEAD"), partial(_details, name))
+
+
+def info_of(wire: Mapping[str, Any]) -> StreamInfo:
+    """Converts an item of a list or a watch."""
+    lifetime = wire.get("ttlSeconds"), _time(wire.get("expiresAt"))
+    return StreamInfo(wire["name"], wire["contentType"], wire["offset"], wire["appends"], wire["closed"], *lifetime)
+
+
+def _listed(response: httpx.Response) -> tuple[list[StreamInfo], str | None]:
+    page = response.json()
+    return [info_of(one) for one in page["streams"]], page["next"]
+
+
+def _details(name: str, response: httpx.Response) -> StreamDetails:
+    headers = response.headers
+
+    def number(header: str) -> int | None:
+        return int(headers[header]) if header in headers else None
+
+    return StreamDetails(
+        name,
+        headers["Content-Type"],
+        headers["Stream-Next-Offset"],
+        "Stream-Closed" in headers,
+        number("Stream-TTL"),
+        _time(headers.get("Stream-Expires-At")),
+        number("Replog-Max-Appends"),
+        number("Replog-Max-Bytes"),
+        number("Replog-Max-Age"),
+    )
+
+
+def _time(text: str | None) -> datetime | None:
+    """A time outside the years 1 to 9999, which Python lacks, becomes the nearest one."""
+    if text is None:
+        return None
+    if text.startswith(("+", "-", "0000")):
+        return (datetime.max if text[0] == "+" else datetime.min).replace(tzinfo=timezone.utc)
+    return datetime.fromisoformat(text.replace("Z", "+00:00"))  # Python 3.10 takes no Z

@@ -1,0 +1,83 @@
+"""Changes when a stream expires.
+
+The client never repeats a change that may have succeeded, because that could undo somebody's later one.
+"""
+
+from datetime import datetime, timezone
+
+from ._cluster import Cluster, Request, no_content, until
+from ._errors import OutcomeUnknownError, ReplogError, is_from_node, too_old
+from ._info import look_up
+from ._pages import path_of
+from ._streams import await_producers, checked_at, seconds_of, turn
+
+
+async def set_lifetime(
+    cluster: Cluster,
+    name: str,
+    *,
+    ttl: float | None = None,
+    expires_at: datetime | None = None,
+    at: str | None = None,
+    deadline: float | None = None,
+) -> None:
+    """Lets the stream expire after `ttl` without a use, or else at `expires_at`.
+
+    With `at`, raises OffsetMismatchError unless the stream ends at this offset.
+    Raises OutcomeUnknownError if the response is lost and the stream has another lifetime.
+    """
+    if (ttl is None) == (expires_at is None):
+        raise ValueError("set_lifetime needs exactly one of ttl and expires_at; keep ends the expiry")
+    await _change(cluster, name, seconds_of(ttl), _as_stored(expires_at), at, deadline)
+
+
+async def keep(cluster: Cluster, name: str, *, at: str | None = None, deadline: float | None = None) -> None:
+    """Like set_lifetime, but the stream no longer expires."""
+    await _change(cluster, name, None, None, at, deadline)
+
+
+def _as_stored(time: datetime | None) -> datetime | None:
+    """A node keeps whole milliseconds."""
+    if time is None:
+        return None
+    if not isinstance(time, datetime):
+        raise TypeError(f"expires_at must be a datetime, not {time!r}")
+    if time.utcoffset() is None:
+        raise ValueError("expires_at needs a time zone, such as that of datetime.now(timezone.utc)")
+    return time.astimezone(timezone.utc).replace(microsecond=time.microsecond // 1000 * 1000)
+
+
+async def _change(
+    cluster: Cluster, name: str, ttl: int | None, expires_at: datetime | None, at: str | None, deadline: float | None
+) -> None:
+    headers = {
+        "Stream-TTL": None if ttl is None else str(ttl),
+        "Stream-Expires-At": None if expires_at is None else expires_at.isoformat(),
+        "If-Match": checked_at(at),
+    }
+    method, path = "DELETE" if ttl is None and expires_at is None else "PUT", f"/v1/lifetimes/{path_of(name)}"
+    request = Request(method, path, {}, headers, stream=name, is_write=True, is_repeatable=False, until=until(deadline))
+    request.explain = _of_old_node
+    async with turn(cluster, name, request):
+        await await_producers(cluster, name, request.until)
+        try:
+            await cluster.send(request, no_content)
+        except OutcomeUnknownError:
+            if not await _has_lifetime(cluster, name, ttl, expires_at, request.until):
+                raise
+
+
+async def _has_lifetime(cluster: Cluster, name: str, ttl: int | None, expires_at: datetime | None, end: float) -> bool:
+    try:
+        has = await look_up(cluster, name, end)
+    except Exception:  # also of the user's token function; the caller learns that the outcome is unknown
+        return False
+    return (has.ttl, has.expires_at) == (ttl, expires_at)
+
+
+def _of_old_node(error: ReplogError) -> ReplogError | None:
+    """A node of 0.11.0 lacks the route. It answers 404, or 403 unless the token has the role for unknown routes."""
+    problem, detail = error.problem, str(error.problem.get("detail"))
+    lacks_route = problem.get("needs") == "operate" or detail.startswith("there is no /v1/lifetimes/")
+    is_old = lacks_route and error.status in (403, 404) and is_from_node(problem)
+    return too_old("a change of the lifetime", error.stream) if is_old else None

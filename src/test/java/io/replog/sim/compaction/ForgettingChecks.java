@@ -37,6 +37,7 @@ import io.replog.storage.log.LogOptions;
 import io.replog.storage.log.LogRead;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
@@ -63,6 +64,37 @@ public record ForgettingChecks(ForgettingModel model, MemoryStore store, Splitta
     }
     if (!found.equals(expected)) {
       throw new Violation("F1", row + " gives " + found + ", not " + expected);
+    }
+    checkHistory(row, stream, log);
+  }
+
+  /** Pages backwards to the floor, and reads each page forwards again from its start. */
+  private static void checkHistory(StreamRow row, Plain stream, WholeLog log) {
+    var entries = log.lookup(Reach.LONG_ARCHIVE);
+    int size = 1 << Math.floorMod(row.anchor() + row.end().n(), 7);
+    List<String> found = new ArrayList<>();
+    try {
+      Links.Page page = Links.pageBefore(row, row.end(), size, Links.PAGE_BYTES, entries);
+      while (!page.appends().isEmpty()) {
+        Links.Page first = Links.page(row, page.start(), 1, 0, entries);
+        if (!first.next().equals(page.ends().getFirst())) {
+          throw new Violation("F1", row + " has a page that does not begin at " + page.start());
+        }
+        for (int i = page.ends().size() - 1; i >= 0; i--) {
+          found.add(page.ends().get(i) + " " + new String(page.appends().get(i), ISO_8859_1));
+        }
+        page = Links.pageBefore(row, page.start(), size, Links.PAGE_BYTES, entries);
+      }
+    } catch (UnreadableStreamException e) {
+      throw new Violation("F1", row + " has no page before " + found, e);
+    }
+    List<String> expected =
+        stream.appends().stream()
+            .skip(stream.from())
+            .map(a -> a.offset() + " " + a.body())
+            .toList();
+    if (!found.reversed().equals(expected)) {
+      throw new Violation("F1", row + " gives " + found + " backwards, not " + expected);
     }
   }
 

@@ -47,6 +47,8 @@ public enum Hazard {
   STREAMS,
   /** Clients change the lifetimes of their streams, beside live reads. */
   LIFETIMES,
+  /** Clients watch prefixes. */
+  WATCHES,
   /** Outages and pauses that are longer than a TTL, in a {@link MishapRun}. */
   OUTAGES,
   /** Small disks of unequal sizes that streams fill, in a {@link MishapRun}. */

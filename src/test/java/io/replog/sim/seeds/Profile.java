@@ -147,6 +147,15 @@ public record Profile(
           .flatMap(plain -> Stream.of(plain, plain.withCompaction()))
           .toList();
 
+  /** Has the watchers of the {@link Swarm} without compaction, so its runs are far shorter. */
+  static final Profile WATCHES =
+      new Profile(
+          "watches",
+          3,
+          3,
+          Set.of(FAULTS, STOPS, Hazard.TRIMS, Hazard.ABSENCES, Hazard.STREAMS, Hazard.WATCHES),
+          Duration.ofSeconds(40));
+
   /** Has the lifetimes of the {@link Swarm} without compaction, so its runs are far shorter. */
   static final Profile LIFETIMES =
       new Profile(
@@ -189,7 +198,7 @@ public record Profile(
 
   private static Stream<Profile> known() {
     return Stream.of(
-            List.of(Swarm.PROFILE, LIFETIMES),
+            List.of(Swarm.PROFILE, LIFETIMES, WATCHES),
             ALL,
             WITH_COMPACTION,
             WITH_ABSENCES,

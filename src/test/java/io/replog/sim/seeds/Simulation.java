@@ -28,6 +28,7 @@ import io.replog.sim.storage.OldDamage;
 import io.replog.sim.streams.KeyFlood;
 import io.replog.sim.streams.LifetimeClients;
 import io.replog.sim.streams.StreamClients;
+import io.replog.sim.streams.WatchClients;
 import io.replog.storage.kept.Catalog;
 import java.time.Duration;
 import java.util.EnumSet;
@@ -96,6 +97,7 @@ public final class Simulation {
   private final @Nullable LivenessPhase liveness;
   private final @Nullable SwarmFeatures swarm;
   private final @Nullable LifetimeClients lifetimes;
+  private final @Nullable WatchClients watchers;
   private final int clientCount;
   private final boolean steady;
   private long eventLimit;
@@ -215,6 +217,10 @@ public final class Simulation {
             ? new LifetimeClients(
                 clock, cluster, invariants.log(), random.split(), streams.counts())
             : null;
+    this.watchers =
+        profile.has(Hazard.WATCHES)
+            ? new WatchClients(clock, cluster, streams.counts(), random.split())
+            : null;
     trace.note("seed " + seed + " " + profile + " " + shape);
   }
 
@@ -250,6 +256,9 @@ public final class Simulation {
       }
       if (lifetimes != null) {
         lifetimes.started(node);
+      }
+      if (watchers != null) {
+        watchers.started(node);
       }
     }
 
@@ -387,6 +396,9 @@ public final class Simulation {
     if (lifetimes != null) {
       lifetimes.start(profile.length());
     }
+    if (watchers != null) {
+      watchers.start(profile.length());
+    }
     until(profile.length().toNanos());
     nemesis.heal();
     if (swarm != null) {
@@ -425,6 +437,9 @@ public final class Simulation {
       lifetimes.finish(); // before the outage, after which a new master scans for expiries anyway
     }
     settle();
+    if (watchers != null) {
+      watchers.checkEnd();
+    }
     if (steady && invariants.log().activations() != 1) {
       throw new Violation("10", "a working master was deposed");
     }

@@ -31,6 +31,7 @@ import static io.replog.sim.seeds.Hazard.STOPS;
 import static io.replog.sim.seeds.Hazard.TRIGGERED_FAULTS;
 import static io.replog.sim.seeds.Hazard.TRIMS;
 import static io.replog.sim.seeds.Hazard.VACANCIES;
+import static io.replog.sim.seeds.Hazard.WATCHES;
 
 import java.time.Duration;
 import java.util.ArrayList;
@@ -59,7 +60,7 @@ public final class Swarm {
    * Half of the seeds draw each of these, after everything else. So a new feature at the end of
    * this list changes only the runs that draw it.
    */
-  private static final List<Hazard> LAST_FEATURES = List.of(LIFETIMES);
+  private static final List<Hazard> LAST_FEATURES = List.of(LIFETIMES, WATCHES);
 
   static final List<Hazard> FEATURES =
       Stream.concat(FIRST_FEATURES.stream(), LAST_FEATURES.stream()).toList();

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Follows the lifetimes of the {@link LifetimeClients}' streams in the committed log, and checks
- * each expiry (S16 to S18). No client deletes these streams, and no name is used twice.
+ * each expiry (S16 and S17). No client deletes these streams, and no name is used twice.
  */
 public final class LifetimeInvariants {
   /** The {@link ForgettingModel} checks the data of streams with this prefix. */

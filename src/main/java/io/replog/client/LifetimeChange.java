@@ -38,11 +38,11 @@ record LifetimeChange(NamedStream stream, Lifetime wanted, String at) {
       return node.body(head);
     }
     ClientException error = node.errorFrom(head);
-    // a node that lacks the route answers 404 too, and names the path instead of the stream
+    // a node that lacks the route names the path in a 404, or demands the role for unknown routes
     boolean lacksRoute =
         error instanceof ProblemException refused
-            && refused.status() == 404
-            && !String.valueOf(refused.problem().detail()).startsWith("there is no stream ");
+            && (String.valueOf(refused.problem().detail()).startsWith("there is no /v1/lifetimes/")
+                || "operate".equals(refused.problem().facts().get("needs")));
     throw lacksRoute ? ProblemException.oldNode("A change of the lifetime", node) : error;
   }
 

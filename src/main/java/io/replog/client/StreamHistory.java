@@ -19,6 +19,9 @@ public final class StreamHistory {
   /** A node sends at most this many appends in one response. */
   private static final long MAX_APPENDS = 4000;
 
+  /** The offset before a stream's first append begins so. */
+  private static final String NO_APPENDS = "0".repeat(16);
+
   private final Retries retries;
   private final NamedStream stream;
 
@@ -95,7 +98,9 @@ public final class StreamHistory {
     HistoryPage page = page("before", offset, "last", appends);
     each.accept(page);
     long newer = 0;
-    while (!page.appends().isEmpty() && newer + page.appends().size() < appends) {
+    while (!page.appends().isEmpty()
+        && !page.start().startsWith(NO_APPENDS)
+        && newer + page.appends().size() < appends) {
       HistoryPage older;
       try {
         older = page("before", page.start(), "last", appends - newer - page.appends().size());

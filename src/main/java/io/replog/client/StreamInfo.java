@@ -13,8 +13,9 @@ public record StreamInfo(
   /** Asks one node with {@code HEAD}. */
   static StreamInfo of(NamedStream stream, Transport node) throws ClientException {
     HttpResponse<InputStream> head = NamedStream.request(node, "HEAD", stream.path());
-    if (head.statusCode() != 200) {
-      // the error of a HEAD has no body, so a GET fetches the cause, and throws it
+    int status = head.statusCode();
+    if (status / 100 == 4 && status != 421 && status != 429) {
+      // a HEAD has no body, so a GET fetches the cause of a final refusal, and throws it
       Transport.close(head);
       stream.pageIn(node, NamedStream.request(node, "GET", stream.path() + "?offset=now"));
       head = NamedStream.request(node, "HEAD", stream.path());

@@ -26,18 +26,21 @@ class OutcomeTableTest {
     Json table = Json.read(Files.readString(Path.of("src/test/resources/client-outcomes.json")));
     return table.objects("cases").stream()
         .filter(one -> one.bool("browser") == null && one.bool("hasEpochs") == null)
-        .filter(one -> one.bool("isForPackages") == null)
         .map(one -> DynamicTest.dynamicTest(one.text("name"), () -> play(table, one)));
   }
 
   private static void play(Json table, Json expected) throws Exception {
     Long requests = expected.number("requests");
     List<String> attempts = expected.texts("attempts");
+    Json answers = table.object("answers");
+    String lookup = expected.text("lookup");
     // the patience of an unanswered append includes its first attempt
     long shortMillis = "unknown".equals(expected.text("error")) ? 3000 : 100;
     Duration patience = requests == null ? Duration.ofMillis(shortMillis) : Duration.ofMinutes(1);
     try (Script script =
-            new Script(attempts.stream().map(table.object("answers")::object).toList());
+            new Script(
+                attempts.stream().map(answers::object).toList(),
+                lookup == null ? null : answers.object(lookup));
         ReplogClient client = new ReplogClient(script.url("/one"))) {
       List<URI> others = expected.number("urls") == null ? List.of() : List.of(script.url("/two"));
       NamedStream stream = client.stream("a", new Failover(patience, others));
@@ -51,6 +54,9 @@ class OutcomeTableTest {
       assertThat(failure == null ? null : kindOf(failure))
           .as("%s", failure)
           .isEqualTo(expected.text("error"));
+      if (expected.text("text") != null) {
+        assertThat(failure).hasMessageContaining(expected.text("text"));
+      }
       if (requests != null) {
         assertThat(script.requests).hasValue(requests.intValue());
       } else if (!attempts.contains("refused")) {
@@ -68,6 +74,12 @@ class OutcomeTableTest {
       }
       case "delete" -> stream.delete();
       case "read" -> assertThat(stream.pageAt("-1").jsonValues()).containsExactly("1");
+      case "last" -> assertThat(stream.history().last(2).appends()).isNotEmpty();
+      case "limit" -> assertThat(stream.history().after("-1", 2).appends()).isNotEmpty();
+      case "info" -> stream.info();
+      case "fork" -> stream.fork("b");
+      case "keep" -> stream.setLifetime(Lifetime.UNLIMITED);
+      case "setLifetime" -> stream.setLifetime(new Lifetime(Duration.ofMinutes(1), null));
       default -> throw new AssertionError(call);
     }
   }
@@ -97,7 +109,11 @@ class OutcomeTableTest {
     private final AtomicInteger requests = new AtomicInteger();
     private final List<Json> answers;
 
-    Script(List<Json> answers) throws IOException {
+    /** Null, or the answer to each HEAD and GET. */
+    private final Json lookup;
+
+    Script(List<Json> answers, Json lookup) throws IOException {
+      this.lookup = lookup;
       this.answers = answers;
       closeIfRefusing();
       Thread.startVirtualThread(this::serve);
@@ -110,8 +126,10 @@ class OutcomeTableTest {
     private void serve() {
       while (!listener.isClosed()) {
         try (Socket socket = listener.accept()) {
-          RawRequest.read(socket.getInputStream());
-          Json answer = answer(requests.getAndIncrement());
+          String head = RawRequest.read(socket.getInputStream()).head();
+          boolean isLookup =
+              lookup != null && (head.startsWith("GET ") || head.startsWith("HEAD "));
+          Json answer = isLookup ? lookup : answer(requests.getAndIncrement());
           closeIfRefusing();
           socket.getOutputStream().write(response(answer).getBytes(UTF_8));
         } catch (IOException _) {

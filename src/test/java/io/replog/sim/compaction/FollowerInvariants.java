@@ -141,7 +141,11 @@ public final class FollowerInvariants {
           next < first
               && hasNoRecordOf(next, node)
               && (next <= start.last() || node.node().log().generation() != start.generation());
-      if (!cannotTell && (expected.isEmpty() || expected.getFirst() >= first)) {
+      // a message is gone once a catalog gives it up, although this node has yet to trim its
+      // segment
+      ServedCatalog catalog = node.node().kept().published();
+      long goneBefore = Math.max(first, catalog == null ? 0 : catalog.messagesFrom().sequence());
+      if (!cannotTell && (expected.isEmpty() || expected.getFirst() >= goneBefore)) {
         throw new Violation(
             "M1",
             "%s answers 410 at %d, but has all messages after %d, and begins with %d"

@@ -188,7 +188,9 @@ public final class Links<E extends Exception> {
         }
         return links.backFrom(newest, maxAppends, maxBytes);
       } catch (UnreadableStreamException e) {
-        if (e.reason() != Reason.TRIMMED || !links.mayLack(end.n())) {
+        if (e.reason() != Reason.TRIMMED
+            || !links.mayLack(end.n())
+            || hasDataBefore(row, end, log)) {
           throw e;
         }
       }

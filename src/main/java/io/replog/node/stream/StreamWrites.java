@@ -146,6 +146,7 @@ public final class StreamWrites {
 
   /** Called at every heartbeat. */
   public void tick() {
+    var _ = oldNode();
     overlay.dropApplied();
     upkeep.tick();
   }
@@ -360,6 +361,10 @@ public final class StreamWrites {
     return handle;
   }
 
+  private @Nullable String oldNode() {
+    return context.changedTtls().oldNodeWithReaders(context.oldNode());
+  }
+
   /** A live read on a node of 0.11.0 renews its stream by the TTL with which the read began. */
   private @Nullable StreamOutcome conflictWithOldNode(StreamRequest request) {
     if (!(request.action() instanceof SetLifetime(Long ttl, _, _))
@@ -368,7 +373,7 @@ public final class StreamWrites {
       return null;
     }
     Long before = requireNonNull(overlay.row(request.name())).settings().ttlSeconds();
-    String node = before != null && before <= ttl ? null : context.oldNode();
+    String node = before != null && before <= ttl ? null : oldNode();
     return node == null
         ? null
         : new StreamOutcome.Conflict(

@@ -108,6 +108,21 @@ class PagingTest {
         .matches(e -> e.reason() == Reason.TRIMMED && e.resumeOffset() == null);
   }
 
+  @Test
+  void aLossInTheMiddleOfACappedStreamIsNotItsBeginning() {
+    Model stream = create("s", new Caps(100, 0, 0));
+    for (int i = 0; i < 8; i++) {
+      append(stream, new byte[] {'a'});
+    }
+    Links.Lookup<RuntimeException> withoutSeventh = at -> at == 8 ? null : log.payloadAt(at);
+
+    assertThatExceptionOfType(UnreadableStreamException.class)
+        .isThrownBy(
+            () ->
+                Links.pageBefore(log.table.get("s"), stream.offsets.get(7), 9, 99, withoutSeventh))
+        .matches(e -> e.reason() == Reason.TRIMMED && e.resumeOffset() == null);
+  }
+
   private void pageThrough(
       Model stream, boolean isBackwards, List<Model> streams, SplittableRandom random)
       throws UnreadableStreamException {

@@ -110,10 +110,13 @@ class LifetimeTest {
     assertThat(write(KEEP)).isInstanceOf(LifetimeSet.class);
     assertThat(write(lifetime(119L, null))).isInstanceOf(StreamOutcome.Conflict.class);
 
-    old.kill();
+    old.kill(); // a node that has only lost its link keeps its readers for some seconds
+    run.pass(Duration.ofSeconds(3));
+    assertThat(write(lifetime(59L, null))).isInstanceOf(StreamOutcome.Conflict.class);
+
     old.setVersion("next");
     old.start();
-    run.pass(Duration.ofSeconds(5));
+    run.pass(Duration.ofSeconds(15));
     assertThat(write(lifetime(59L, null))).isInstanceOf(LifetimeSet.class);
   }
 

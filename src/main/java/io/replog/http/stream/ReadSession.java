@@ -322,7 +322,7 @@ final class ReadSession implements Cancellable {
         if (doubt != null && !reads.waiters().canRenew(known)) {
           return failedFuture(new ProblemException(Doubts.notRenewed()));
         }
-        if (doubt != null && start.needsEnd()) {
+        if (doubt != null && Start.needsEnd(start)) {
           return failedFuture(new ProblemException(doubt));
         }
         return waiter != null

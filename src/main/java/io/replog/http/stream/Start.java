@@ -18,11 +18,11 @@ sealed interface Start {
   record Before(long appends, Start end) implements Start {}
 
   /** Returns whether the position depends on the stream's end. */
-  default boolean needsEnd() {
-    return switch (this) {
+  static boolean needsEnd(Start start) {
+    return switch (start) {
       case At _ -> false;
       case Last _ -> true;
-      case Before(_, Start end) -> end.needsEnd();
+      case Before(_, Start end) -> needsEnd(end);
     };
   }
 

@@ -122,14 +122,13 @@ class ChatCallsIT {
   @Test
   void besideAnOlderNodeEachCallNamesTheVersionOrWorks() throws IOException {
     Path files = Files.createDirectories(processes.newDirectory("trust"));
-    String tokens = "operator operate %s%nbackend append %s streams=chats/%n";
+    String tokens =
+        "operator operate %s%nbackend append %s streams=chats/%n".formatted(OPERATOR, BACKEND);
     TestCluster.Plan plan =
         TestCluster.with(processes)
             .secondaries(0)
             .token(OPERATOR)
-            .setting(
-                "REPLOG_AUTH_TOKENS_FILE",
-                "" + Files.writeString(files.resolve("t"), tokens.formatted(OPERATOR, BACKEND)))
+            .setting("REPLOG_AUTH_TOKENS_FILE", "" + Files.writeString(files.resolve("t"), tokens))
             .setting(
                 "REPLOG_CLUSTER_SECRET_FILE",
                 "" + Files.writeString(files.resolve("secret"), "s".repeat(40)))

@@ -38,7 +38,7 @@ public final class LifetimeClients {
   private static final int MAX_STREAMS = 12;
   private static final Duration MAX_LAG = Duration.ofSeconds(2);
   private static final Duration CALM = Duration.ofSeconds(8);
-  private static final Duration PATIENCE = Duration.ofSeconds(120);
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
 
   private final SimClock clock;
   private final SimCluster cluster;

@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
@@ -39,6 +40,7 @@ public final class LifetimeClients {
   private static final Duration MAX_LAG = Duration.ofSeconds(2);
   private static final Duration CALM = Duration.ofSeconds(8);
   private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final int MAX_ROUNDS = 5;
 
   private final SimClock clock;
   private final SimCluster cluster;
@@ -97,12 +99,17 @@ public final class LifetimeClients {
     start(CALM);
     clock.run(CALM.plus(MAX_LAG));
     long horizon = 2 * 1000 * TTLS.getLast(); // a wall clock may have jumped back by far more
-    if (!clock.until(
-        PATIENCE,
+    BooleanSupplier haveEnded =
         () ->
             leaders().stream()
-                .anyMatch(master -> !invariants.hasExpiryBefore(master.wallMillis() + horizon)))) {
-      throw new Violation("S18", "one of " + invariants.names() + " outlives its lifetime");
+                .anyMatch(master -> !invariants.hasExpiryBefore(master.wallMillis() + horizon));
+    // slow turns can still depose a master, and each takeover may add a minute to a TTL
+    long epoch = committed.getLast().epoch();
+    for (int round = 1; !clock.until(PATIENCE, haveEnded); round++) {
+      if (epoch == committed.getLast().epoch() || round == MAX_ROUNDS) {
+        throw new Violation("S18", "one of " + invariants.names() + " outlives its lifetime");
+      }
+      epoch = committed.getLast().epoch();
     }
     invariants.checkAcknowledged();
   }

@@ -13,6 +13,7 @@ import io.replog.sim.harness.SimNode;
 import io.replog.sim.harness.Violation;
 import io.replog.sim.seeds.Hazard;
 import io.replog.sim.streams.StreamText;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -20,6 +21,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.random.RandomGenerator;
+import java.util.stream.Collectors;
 
 /** Writes the streams of a {@link ForgettingModel}, and remembers what it has asked for when. */
 public final class ForgettingClients {
@@ -33,6 +35,10 @@ public final class ForgettingClients {
   private final int bodiesPerName;
   private final Map<String, Long> sentNanos = new HashMap<>();
   private final Set<String> askedCuts = new HashSet<>();
+
+  /** The epoch and the words of each request that has no answer yet. */
+  private final List<Map.Entry<Long, List<String>>> waiting = new ArrayList<>();
+
   private int bodies;
   private int longevity = 1;
 
@@ -65,6 +71,14 @@ public final class ForgettingClients {
   /** Returns when a name or a body was last sent. */
   long sentNanos(String word) {
     return sentNanos.get(word);
+  }
+
+  /** Returns the names and bodies of the requests that the master of an epoch has not answered. */
+  Set<String> wordsWaitingIn(long epoch) {
+    return waiting.stream()
+        .filter(request -> request.getKey() == epoch)
+        .flatMap(request -> request.getValue().stream())
+        .collect(Collectors.toSet());
   }
 
   /** Returns whether no request has named a stream for as long as its TTL. */
@@ -103,6 +117,7 @@ public final class ForgettingClients {
     Plain original = model.now().get(source);
     int dice = random.nextInt(12);
     boolean mayShorten = longevity == 1 || random.nextInt(longevity) == 0;
+    int firstBody = bodies;
     StreamRequest.Action action;
     if (stream == null && original != null && features.contains(Hazard.FORKS)) {
       action = StreamRequests.fork(source, dice < 4 ? null : offsetOf(original), 0);
@@ -120,11 +135,14 @@ public final class ForgettingClients {
       action = StreamRequests.append(body());
     }
     sentNanos.put(name, clock.nowNanos());
+    List<String> words = bodies == firstBody ? List.of(name) : List.of(name, wordOf(firstBody));
+    var request = Map.entry(node.activeEpoch(), words);
+    waiting.add(request);
     node.node()
         .streams()
         .write(
             new StreamRequest(name, action, null, null),
-            _ -> {},
+            _ -> waiting.remove(request),
             Runnable::run,
             () -> {},
             readers::execute);
@@ -152,9 +170,13 @@ public final class ForgettingClients {
   }
 
   private String body() {
-    String word = "body-" + bodies++ + ".";
+    String word = wordOf(bodies++);
     sentNanos.put(word, clock.nowNanos());
     return word + "x".repeat(random.nextInt(longevity == 1 ? 60 : 300));
+  }
+
+  private static String wordOf(int body) {
+    return "body-" + body + ".";
   }
 
   private Offset offsetOf(Plain stream) {

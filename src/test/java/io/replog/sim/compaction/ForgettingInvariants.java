@@ -38,6 +38,12 @@ public final class ForgettingInvariants {
   private final Supplier<List<SimNode>> erasedNodes;
   private final Map<SimNode, ReadCache> caches = new HashMap<>();
   private final Map<Long, Long> sealedNanos = new HashMap<>();
+
+  /**
+   * The master of a seal logs these words after it, for example because they wait for the fence.
+   */
+  private final Map<Long, Set<String>> waitingAtSeal = new HashMap<>();
+
   private Erasure erasure = Erasure.NONE;
 
   /**
@@ -153,6 +159,7 @@ public final class ForgettingInvariants {
       }
     }
     sealedNanos.put(keep.sequence(), clock.nowNanos());
+    waitingAtSeal.put(keep.sequence(), clients.wordsWaitingIn(keep.epoch()));
     if (keep.erasure().compacted() > erasure.compacted()) {
       searchReads(_ -> false); // fills the caches
     }
@@ -174,6 +181,7 @@ public final class ForgettingInvariants {
 
   private Predicate<String> erasedBy(long seal) {
     Set<String> allowed = model.wordsThatOutlive(seal);
+    allowed.addAll(waitingAtSeal.get(seal));
     return word -> !allowed.contains(word) && clients.sentNanos(word) < sealedNanos.get(seal);
   }
 

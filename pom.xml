@@ -41,6 +41,7 @@
     <slf4j.version>2.0.19</slf4j.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <commons-lang3.version>3.22.0</commons-lang3.version>
+    <commons-io.version>2.22.0</commons-io.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <aws.version>2.59.7</aws.version>
     <jose4j.version>0.9.7</jose4j.version>
@@ -315,11 +316,7 @@
           <groupId>com.bucket4j</groupId>
           <artifactId>bucket4j-core</artifactId>
         </exclusion>
-        <!-- unused: copying files into pods, and annotations -->
-        <exclusion>
-          <groupId>commons-io</groupId>
-          <artifactId>commons-io</artifactId>
-        </exclusion>
+        <!-- unused: annotations -->
         <exclusion>
           <groupId>jakarta.ws.rs</groupId>
           <artifactId>jakarta.ws.rs-api</artifactId>
@@ -355,12 +352,21 @@
       <groupId>io.opentelemetry</groupId>
       <artifactId>opentelemetry-exporter-otlp</artifactId>
       <exclusions>
-        <!-- the exporter uses CollectorClient instead -->
+        <!-- the exporter sends with the JDK's HTTP client instead -->
         <exclusion>
           <groupId>io.opentelemetry</groupId>
           <artifactId>opentelemetry-exporter-sender-okhttp</artifactId>
         </exclusion>
       </exclusions>
+    </dependency>
+    <dependency>
+      <groupId>io.opentelemetry</groupId>
+      <artifactId>opentelemetry-exporter-sender-jdk</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>commons-io</groupId>
+      <artifactId>commons-io</artifactId>
+      <version>${commons-io.version}</version>
     </dependency>
     <dependency>
       <groupId>info.picocli</groupId>

@@ -1,17 +1,15 @@
 package io.replog.client;
 
 import io.replog.tls.CredentialText;
-import java.io.ByteArrayInputStream;
+import io.replog.tls.PemCertificates;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.URI;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
-import java.security.cert.CertificateFactory;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 import javax.net.ssl.SSLContext;
@@ -77,24 +75,20 @@ public record Credentials(@Nullable String token, @Nullable SSLContext tls) {
   }
 
   private static SSLContext trusting(Path file) {
-    var pem = new ByteArrayInputStream(readText(file).getBytes(StandardCharsets.UTF_8));
-    String rule = file + " must contain certificates in PEM format";
+    String pem = readText(file);
     try {
       KeyStore store = KeyStore.getInstance(KeyStore.getDefaultType());
       store.load(null, null);
-      for (Certificate one : CertificateFactory.getInstance("X.509").generateCertificates(pem)) {
+      for (Certificate one : PemCertificates.parse(pem)) {
         store.setCertificateEntry("authority-" + store.size(), one);
-      }
-      if (store.size() == 0) {
-        throw new IllegalArgumentException(rule);
       }
       var trust = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());
       trust.init(store);
       SSLContext context = SSLContext.getInstance("TLS");
       context.init(null, trust.getTrustManagers(), null);
       return context;
-    } catch (GeneralSecurityException | IOException e) {
-      throw new IllegalArgumentException(rule + ": " + e.getMessage(), e);
+    } catch (GeneralSecurityException | IOException | IllegalArgumentException e) {
+      throw new IllegalArgumentException(file + ": " + e.getMessage(), e);
     }
   }
 

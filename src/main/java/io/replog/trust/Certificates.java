@@ -1,6 +1,6 @@
 package io.replog.trust;
 
-import java.io.ByteArrayInputStream;
+import io.replog.tls.PemCertificates;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
 import java.security.KeyFactory;
@@ -9,7 +9,6 @@ import java.security.PrivateKey;
 import java.security.cert.CertPathBuilder;
 import java.security.cert.CertPathBuilderException;
 import java.security.cert.CertStore;
-import java.security.cert.CertificateFactory;
 import java.security.cert.CollectionCertStoreParameters;
 import java.security.cert.PKIXBuilderParameters;
 import java.security.cert.TrustAnchor;
@@ -17,7 +16,6 @@ import java.security.cert.X509CertSelector;
 import java.security.cert.X509Certificate;
 import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Instant;
-import java.util.ArrayList;
 import java.util.Base64;
 import java.util.Collection;
 import java.util.HashSet;
@@ -38,8 +36,6 @@ public final class Certificates {
 
   private static final Pattern KEY =
       Pattern.compile("-----BEGIN (EC |RSA |)PRIVATE KEY-----([^-]+)-----END");
-  private static final Pattern CERTIFICATE =
-      Pattern.compile("-----BEGIN ((?:X509 |TRUSTED |)CERTIFICATE|PKCS7)-----([^-]*)(-----END)?");
 
   private Certificates() {}
 
@@ -50,28 +46,9 @@ public final class Certificates {
    */
   public static List<X509Certificate> parse(String pem) {
     try {
-      CertificateFactory factory = CertificateFactory.getInstance("X.509");
-      List<X509Certificate> all = new ArrayList<>();
-      for (Matcher block = CERTIFICATE.matcher(pem); block.find(); ) {
-        if (block.group(3) == null) {
-          throw new BadTrustFileException("certificate " + (all.size() + 1) + " has no END line");
-        }
-        var in = new ByteArrayInputStream(decode(block.group(2)));
-        if (block.group(1).startsWith("TRUSTED")) { // OpenSSL's trust settings follow
-          all.add((X509Certificate) factory.generateCertificate(in));
-        } else {
-          factory.generateCertificates(in).forEach(one -> all.add((X509Certificate) one));
-        }
-      }
-      if (all.isEmpty()) {
-        throw new BadTrustFileException(
-            "must contain a certificate in PEM format; convert a binary one with: openssl x509"
-                + " -inform der");
-      }
-      return List.copyOf(all);
-    } catch (GeneralSecurityException | IllegalArgumentException e) {
-      throw new BadTrustFileException(
-          "must contain certificates in PEM format: " + e.getMessage(), e);
+      return PemCertificates.parse(pem);
+    } catch (IllegalArgumentException e) {
+      throw new BadTrustFileException(String.valueOf(e.getMessage()), e);
     }
   }
 
@@ -92,7 +69,7 @@ public final class Certificates {
     }
     String algorithm = certificate.getPublicKey().getAlgorithm();
     try {
-      byte[] key = decode(found.group(2));
+      byte[] key = PemCertificates.decode(found.group(2));
       if (!found.group(1).isEmpty()) { // PKCS #8 is a key of SEC 1 or PKCS #1 with its algorithm
         var owner = SubjectPublicKeyInfo.getInstance(certificate.getPublicKey().getEncoded());
         key = new PrivateKeyInfo(owner.getAlgorithm(), key).getEncoded();
@@ -102,11 +79,6 @@ public final class Certificates {
       throw new BadTrustFileException(
           "the private key does not belong to the certificate, whose key type is " + algorithm, e);
     }
-  }
-
-  /** A block that was copied from JSON has its line ends as escapes. */
-  private static byte[] decode(String base64) {
-    return Base64.getMimeDecoder().decode(base64.replaceAll("\\\\[rn]", ""));
   }
 
   /** Returns whether a certificate has expired. PKIX does not check this for a trust anchor. */

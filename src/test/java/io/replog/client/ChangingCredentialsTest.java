@@ -88,7 +88,7 @@ class ChangingCredentialsTest {
 
       Files.writeString(file, "");
       assertThatThrownBy(client::cluster)
-          .hasMessageContainingAll("certification path", file + " must contain certificates");
+          .hasMessageContainingAll("certification path", file + ": must contain a certificate");
 
       Files.writeString(
           file, TestIdentities.authorityPem("old") + TestIdentities.authorityPem("new"));

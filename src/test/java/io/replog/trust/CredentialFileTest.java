@@ -4,7 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.replog.client.Credentials;
+import io.replog.client.ReplogClient;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -135,6 +138,27 @@ class CredentialFileTest {
     assertThatThrownBy(() -> tokens.parse(Tokens::single))
         .hasMessageStartingWith(tokens + ": must contain only one token")
         .hasMessageNotContaining(SECRET);
+  }
+
+  @ParameterizedTest
+  @MethodSource("editors")
+  void aNodeAndTheClientTrustTheSameAuthorities(Function<String, byte[]> editor) throws Exception {
+    String ours = TestIdentities.authorityPem("ours");
+    String other = TestIdentities.authorityPem("other");
+    var server = TestIdentities.server("ours", "{\"node\":\"m\",\"role\":\"MASTER\"}");
+    URI url = URI.create("https://127.0.0.1:" + server.getAddress().getPort());
+    CredentialFile joined =
+        file("joined", editor.apply(pem("PRIVATE KEY", new byte[10]) + other.strip() + ours));
+    try (var client = new ReplogClient(url, () -> Credentials.read(null, joined.path()))) {
+      assertThat(joined.parse(Certificates::parse)).hasSize(2);
+      assertThat(client.cluster().node()).isEqualTo("m");
+    } finally {
+      server.stop(0);
+    }
+    assertThat(
+            file("retired", editor.apply(other.replaceAll("(?m)^", "# ") + ours))
+                .parse(Certificates::parse))
+        .isEqualTo(Certificates.parse(ours));
   }
 
   private static boolean accepts(NodeIdentity node, NodeIdentity peer) {

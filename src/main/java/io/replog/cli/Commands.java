@@ -40,16 +40,12 @@ import io.replog.config.Spelling;
 import io.replog.observability.NonBlockingOutput;
 import java.io.FileDescriptor;
 import java.io.FileOutputStream;
-import java.io.IOException;
 import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.Writer;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -300,37 +296,22 @@ public final class Commands {
   private static Optional<String> encodingError(List<String> arguments) {
     List<String> given = new ArrayList<>(arguments);
     System.getenv().forEach((name, value) -> given.add(name.startsWith("REPLOG_") ? value : ""));
-    Optional<String> ofLocale = encodingError(given, System.getProperty("sun.jnu.encoding", ""));
-    return ofLocale.isPresent() || wereUtf8(arguments)
-        ? ofLocale
-        : Optional.of(
-            "replog: an argument is not UTF-8; convert it with iconv, or pass the data on the"
-                + " standard input");
+    return encodingError(given, System.getProperty("sun.jnu.encoding", ""));
   }
 
-  /** The JVM replaces other bytes with U+FFFD. Only Linux tells whether the user has typed that. */
-  private static boolean wereUtf8(List<String> arguments) {
-    if (arguments.stream().noneMatch(argument -> argument.contains("\ufffd"))) {
-      return true;
-    }
-    try {
-      byte[] typed = Files.readAllBytes(Path.of("/proc/self/cmdline"));
-      var _ = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(typed));
-      return true;
-    } catch (IOException malformedOrUnknown) {
-      return false;
-    }
-  }
-
+  /** The JVM replaces bytes that it cannot decode with U+FFFD. */
   static Optional<String> encodingError(List<String> arguments, String encoding) {
-    boolean undecodable = arguments.stream().anyMatch(argument -> argument.indexOf('\ufffd') >= 0);
-    return undecodable && !encoding.equals("UTF-8")
-        ? Optional.of(
-            ("replog: the locale's encoding (%s) does not support all characters of the arguments"
+    if (arguments.stream().noneMatch(argument -> argument.contains("\ufffd"))) {
+      return Optional.empty();
+    }
+    return Optional.of(
+        encoding.equals("UTF-8")
+            ? "replog: an argument or a setting is not UTF-8, or has the replacement character"
+                + " U+FFFD; convert it with iconv, or pass the data on the standard input"
+            : ("replog: the locale's encoding (%s) does not support all characters of the arguments"
                     + " and settings. Set LC_ALL=C.UTF-8, or pass the message on the standard input"
                     + " with 'append -'")
-                .formatted(encoding))
-        : Optional.empty();
+                .formatted(encoding));
   }
 
   private static PrintWriter utf8(OutputStream out, boolean terminal) {

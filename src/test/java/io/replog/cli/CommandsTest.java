@@ -383,7 +383,9 @@ public class CommandsTest {
     assertThat(Commands.encodingError(List.of("append", "\ufffd\ufffdlu"), "ANSI_X3.4-1968"))
         .hasValueSatisfying(line -> assertThat(line).contains("LC_ALL=C.UTF-8"));
     assertThat(Commands.encodingError(List.of("append", "plain"), "ANSI_X3.4-1968")).isEmpty();
-    assertThat(Commands.encodingError(List.of("append", "\ufffd"), "UTF-8")).isEmpty();
+    assertThat(Commands.encodingError(List.of("append", "caf\ufffd"), "UTF-8"))
+        .hasValueSatisfying(line -> assertThat(line).contains("not UTF-8", "U+FFFD"));
+    assertThat(Commands.encodingError(List.of("append", "café"), "UTF-8")).isEmpty();
   }
 
   @Test

@@ -386,7 +386,7 @@ class ArchitectureTest {
   /** Permits a package to use itself, {@code json}, the named parts of replog, and any library. */
   private static ArchRule mayUse(String part, String... others) {
     String[] allowed =
-        Stream.concat(Stream.of(part, "json"), Stream.of(others))
+        Stream.concat(Stream.of(part, "json", "text"), Stream.of(others))
             .map(name -> ROOT + "." + name + "..")
             .toArray(String[]::new);
     DescribedPredicate<JavaClass> otherParts =

@@ -2,10 +2,10 @@ package io.replog.config;
 
 import static java.util.Objects.requireNonNullElse;
 
+import io.replog.text.Mark;
 import java.math.BigDecimal;
 import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
 import java.util.Optional;
@@ -80,16 +80,12 @@ public final class Spelling {
     }
   }
 
-  /** Decodes a file as UTF-8, or as UTF-16 if its byte-order mark says so. Drops the mark. */
+  /** Decodes a file as UTF-8, or as its byte-order mark says. Drops the mark. */
   public static String text(byte[] file) throws CharacterCodingException {
-    ByteBuffer bytes = ByteBuffer.wrap(file);
-    boolean isUtf16 =
-        file.length >= 2 && (bytes.getChar(0) == 0xfeff || bytes.getChar(0) == 0xfffe);
-    String text =
-        (isUtf16 ? StandardCharsets.UTF_16 : StandardCharsets.UTF_8)
-            .newDecoder()
-            .decode(bytes)
-            .toString();
-    return text.startsWith("\ufeff") ? text.substring(1) : text;
+    Mark mark = Mark.of(file);
+    return mark.charset()
+        .newDecoder()
+        .decode(ByteBuffer.wrap(file).position(mark.length()))
+        .toString();
   }
 }

@@ -61,7 +61,7 @@ class SpellingTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE", "UTF-32LE", "UTF-32BE"})
   void aByteOrderMarkNamesTheEncodingAndIsDropped(String charset) throws IOException {
     assertThat(Spelling.text("\ufeffcafé\ufeff".getBytes(Charset.forName(charset))))
         .isEqualTo("café\ufeff");

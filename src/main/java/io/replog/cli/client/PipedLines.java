@@ -1,6 +1,7 @@
 package io.replog.cli.client;
 
 import io.replog.client.LineReader;
+import io.replog.text.Mark;
 import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +19,8 @@ final class PipedLines implements LineSource {
 
   @Override
   public @Nullable String next() throws IOException {
-    return lines.next();
+    String line = lines.next();
+    return line == null ? null : Mark.dropFrom(line);
   }
 
   @Override

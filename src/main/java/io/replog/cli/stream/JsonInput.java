@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.InputLines;
 import io.replog.core.stream.StreamBody;
+import io.replog.text.Mark;
 import java.io.InputStream;
 import java.util.ArrayDeque;
 import java.util.Queue;
@@ -18,7 +19,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class JsonInput {
   private static final int MAX_BYTES = (8 << 20) - "[]".length();
-  private static final String MARK = "\ufeff";
 
   private final InputLines lines;
   private final Queue<byte[]> ready = new ArrayDeque<>();
@@ -32,7 +32,7 @@ final class JsonInput {
 
   /** Returns one JSON value in UTF-8, without a byte-order mark. Fails for any other text. */
   static byte[] checked(String text, String place) {
-    byte[] json = (text.startsWith(MARK) ? text.substring(1) : text).getBytes(UTF_8);
+    byte[] json = Mark.dropFrom(text).getBytes(UTF_8);
     if (json.length == 0) {
       throw notAppended(place, "it has no JSON value");
     }

@@ -1,6 +1,7 @@
 package io.replog.cli.terminal;
 
 import io.replog.client.LineReader;
+import io.replog.text.Mark;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.CharacterCodingException;
@@ -18,14 +19,15 @@ public final class InputLines {
     this.maxBytes = maxBytes;
   }
 
-  /** Returns the next line, null at the end. */
+  /** Returns the next line without a leading byte-order mark, null at the end. */
   public @Nullable String next() {
     number++;
     try {
       if (lines == null) {
         lines = new LineReader(TextInput.asUtf8(in), maxBytes);
       }
-      return lines.next();
+      String line = lines.next();
+      return line == null ? null : Mark.dropFrom(line);
     } catch (CharacterCodingException e) {
       throw new CommandFailedException(
           ("line %d is not UTF-8, nor UTF-16 with a byte-order mark; this line and all after it"

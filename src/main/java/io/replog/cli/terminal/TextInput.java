@@ -1,19 +1,22 @@
 package io.replog.cli.terminal;
 
-import static java.nio.charset.StandardCharsets.UTF_16;
-import static java.nio.charset.StandardCharsets.UTF_32;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.replog.text.Mark;
 import java.io.BufferedInputStream;
 import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.Reader;
 import java.nio.charset.Charset;
+import java.util.Set;
 
 /** Turns UTF-16 input, such as a file that Windows PowerShell has written, into UTF-8. */
 public final class TextInput extends InputStream {
+  private static final Set<Integer> WITHIN_A_MARK = Set.of(0, 0xef, 0xbb, 0xfe, 0xff);
+
   private final Reader text;
   private ByteArrayInputStream line = new ByteArrayInputStream(new byte[0]);
 
@@ -23,33 +26,33 @@ public final class TextInput extends InputStream {
 
   /** Returns the input unchanged, unless it begins with the byte-order mark of UTF-16 or UTF-32. */
   public static InputStream asUtf8(InputStream input) throws IOException {
-    InputStream in = new BufferedInputStream(input);
-    if (beginsWith(in, 0xff, 0xfe, 0, 0) || beginsWith(in, 0, 0, 0xfe, 0xff)) {
-      return new TextInput(in, UTF_32);
-    }
-    return beginsWith(in, 0xff, 0xfe) || beginsWith(in, 0xfe, 0xff)
-        ? new TextInput(in, UTF_16)
-        : in;
+    return convert(input, true);
   }
 
   /** Like {@link #asUtf8}, and skips the byte-order mark of UTF-8. */
   public static InputStream withoutMark(InputStream input) throws IOException {
-    InputStream in = new BufferedInputStream(input);
-    if (beginsWith(in, 0xef, 0xbb, 0xbf)) {
-      in.skipNBytes(3);
-    }
-    return asUtf8(in);
+    return convert(input, false);
   }
 
-  /** Waits for no byte after the first one that differs. */
-  private static boolean beginsWith(InputStream in, int... mark) throws IOException {
-    in.mark(mark.length);
-    int equal = 0;
-    while (equal < mark.length && in.read() == mark[equal]) {
-      equal++;
+  private static InputStream convert(InputStream input, boolean keepsMark) throws IOException {
+    InputStream in = new BufferedInputStream(input);
+    Mark mark = Mark.of(peek(in));
+    in.skipNBytes(keepsMark && !mark.isWide() ? 0 : mark.length());
+    return mark.isWide() ? new TextInput(in, mark.charset()) : in;
+  }
+
+  /** A live pipe may send fewer than four bytes, so this waits only while a mark can go on. */
+  private static byte[] peek(InputStream in) throws IOException {
+    var first = new ByteArrayOutputStream();
+    in.mark(4);
+    for (int b = in.read(); b >= 0; b = in.read()) {
+      first.write(b);
+      if (first.size() == 4 || !WITHIN_A_MARK.contains(b)) {
+        break;
+      }
     }
     in.reset();
-    return equal == mark.length;
+    return first.toByteArray();
   }
 
   @Override
@@ -60,6 +63,9 @@ public final class TextInput extends InputStream {
 
   @Override
   public int read(byte[] bytes, int offset, int length) throws IOException {
+    if (length == 0) {
+      return 0;
+    }
     fill();
     return line.read(bytes, offset, length);
   }

@@ -78,7 +78,10 @@ public record TextForms(
   public @Nullable StreamBody bodyFor(String streamType) {
     String wanted = charsetIn(streamType);
     if (wanted == null) {
-      return charset == null ? sent : utf8; // readers take UTF-8
+      // readers take UTF-8. Only plain text, never JSON, can be a document with a mark of its own
+      boolean isPlain =
+          StreamSettings.mediaType(streamType).startsWith("text/") && !isJsonLines(streamType);
+      return charset == null && isPlain ? sent : utf8;
     }
     if (wanted.equals(UTF_8)) {
       return utf8;

@@ -22,7 +22,10 @@ public final class Utf8 {
     return endOfAscii(bytes, 0) == bytes.length;
   }
 
-  /** Returns whether the bytes are well-formed: shortest forms only, and no surrogates. */
+  /**
+   * Returns whether the bytes are well-formed: shortest forms only, and no surrogates. Each append
+   * to a stream passes here, and the JDK's decoder takes five times as long for text with accents.
+   */
   public static boolean isValid(byte[] bytes) {
     int at = 0;
     while (at < bytes.length) {

@@ -12,6 +12,7 @@ import io.replog.http.request.AppendHeaders;
 import io.replog.http.request.QueryParameters;
 import io.replog.http.request.RequestBody;
 import io.replog.http.request.StrictJsonReader;
+import io.replog.text.Mark;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -174,7 +175,7 @@ public final class AppendBodyReader {
   }
 
   private static boolean beginsWithBrace(byte[] bytes) {
-    int first = RequestBody.markLength(bytes);
+    int first = Mark.lengthInUtf8(bytes);
     while (first < bytes.length && " \t\r\n".indexOf(bytes[first]) >= 0) {
       first++;
     }
@@ -183,15 +184,17 @@ public final class AppendBodyReader {
 
   private void readLines(byte[] bytes, boolean isBase64) {
     boolean isUtf8 = !isBase64 && RequestBody.isUtf8(bytes);
-    int start = RequestBody.markLength(bytes);
+    int start = 0;
     for (int number = 1; start < bytes.length; number++) {
       int end = start;
       while (end < bytes.length && bytes[end] != '\n') {
         end++;
       }
       int length = end > start && bytes[end - 1] == '\r' ? end - 1 - start : end - start;
-      if (length > 0) {
-        byte[] line = Arrays.copyOfRange(bytes, start, start + length);
+      byte[] line = Arrays.copyOfRange(bytes, start, start + length);
+      int mark = Mark.lengthInUtf8(line);
+      if (length > mark) {
+        line = mark == 0 ? line : Arrays.copyOfRange(line, mark, length);
         line = isBase64 ? fromBase64(line, number) : line;
         if (!isUtf8 && !RequestBody.isUtf8(line)) {
           throw invalidLine(number, "UTF-8");

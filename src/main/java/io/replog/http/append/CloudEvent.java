@@ -12,6 +12,7 @@ import io.replog.http.request.AppendHeaders;
 import io.replog.http.request.ContentType;
 import io.replog.http.request.RequestBody;
 import io.replog.http.request.StrictJsonReader;
+import io.replog.text.Mark;
 import java.io.IOException;
 import java.net.URLDecoder;
 import java.util.Base64;
@@ -101,7 +102,7 @@ final class CloudEvent {
     boolean isJson = hasJson(type);
     byte[] utf8 = type.charset().equals(UTF_8) ? data : type.toUtf8(data);
     boolean isText = RequestBody.isUtf8(utf8);
-    int mark = isJson ? RequestBody.markLength(utf8) : 0;
+    int mark = isJson ? Mark.lengthInUtf8(utf8) : 0;
     String text = new String(utf8, mark, utf8.length - mark, UTF_8);
     if (isText && isJson && isOneJsonValue(text)) {
       json.writeFieldName("data");

@@ -1,5 +1,8 @@
 package io.replog.http.append;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.micronaut.http.HttpHeaders;
 import io.replog.core.stream.StreamBody;
 import io.replog.core.stream.StreamSettings;
@@ -8,7 +11,7 @@ import io.replog.core.stream.Utf8;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.ContentType;
 import io.replog.http.request.RequestBody;
-import java.nio.ByteBuffer;
+import io.replog.text.Mark;
 import java.nio.charset.Charset;
 import java.util.Arrays;
 import java.util.stream.IntStream;
@@ -20,6 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class StreamInput {
   private static final byte ESCAPE = 0x1b;
+  private static final String LATER_MARK =
+      new String(("\n" + Mark.CHARACTER).getBytes(UTF_8), ISO_8859_1);
 
   private StreamInput() {}
 
@@ -47,17 +52,30 @@ final class StreamInput {
     return stored;
   }
 
-  /** Returns JSON in UTF-8, lines of JSON without a mark, and any other body as it is. */
+  /** Returns JSON in UTF-8, lines of JSON without marks, and any other body as it is. */
   static StreamBody body(String type, byte[] bytes) {
     if (StreamSettings.isJson(type)) {
       // JSON begins with ASCII, which has a zero byte in UTF-16 and UTF-32
-      boolean isWide = bytes.length > 1 && (bytes[0] == 0 || bytes[1] == 0 || hasWideMark(bytes));
+      boolean isWide =
+          bytes.length > 1 && (bytes[0] == 0 || bytes[1] == 0 || Mark.of(bytes).isWide());
       boolean converts = isWide || (namesOtherCharset(type) && !RequestBody.isUtf8(bytes));
       return StreamBody.of(converts ? ContentType.of(type).toUtf8(bytes) : bytes, true);
     }
-    int mark = RequestBody.markLength(bytes);
-    boolean skips = mark > 0 && mark < bytes.length && TextForms.isJsonLines(type);
-    return StreamBody.of(skips ? Arrays.copyOfRange(bytes, mark, bytes.length) : bytes, false);
+    return StreamBody.of(withoutMarks(type, bytes), false);
+  }
+
+  /** Drops the mark before each line of JSON. A body that is only a mark stays an append. */
+  private static byte[] withoutMarks(String type, byte[] bytes) {
+    if (!TextForms.isJsonLines(type) || Utf8.isAscii(bytes)) {
+      return bytes;
+    }
+    int mark = Mark.lengthInUtf8(bytes);
+    byte[] rest =
+        mark > 0 && mark < bytes.length ? Arrays.copyOfRange(bytes, mark, bytes.length) : bytes;
+    String latin1 = new String(rest, ISO_8859_1); // a character for each byte
+    return latin1.contains(LATER_MARK) && Utf8.isValid(rest)
+        ? latin1.replace(LATER_MARK, "\n").getBytes(ISO_8859_1)
+        : rest;
   }
 
   /** Returns null unless the body is text whose charset may differ from the stream's. */
@@ -66,7 +84,7 @@ final class StreamInput {
       return null;
     }
     String charset = TextForms.charsetIn(type);
-    if (!hasWideMark(bytes)) {
+    if (!Mark.of(bytes).isWide()) {
       if (charset == null) {
         return null;
       }
@@ -78,7 +96,7 @@ final class StreamInput {
       byte[] utf8 = ContentType.of(type).toUtf8(bytes);
       return utf8.length == 0
           ? new TextForms(charset, sent, null, "it has no character", false)
-          : new TextForms(charset, sent, StreamBody.of(utf8, false), "", false);
+          : new TextForms(charset, sent, StreamBody.of(withoutMarks(type, utf8), false), "", false);
     } catch (ProblemException e) { // a stream of the same charset still takes the body
       return new TextForms(charset, sent, null, e.problem().detail(), false);
     }
@@ -100,12 +118,5 @@ final class StreamInput {
   private static boolean namesOtherCharset(String type) {
     String charset = type.indexOf(';') < 0 ? null : TextForms.charsetIn(type);
     return charset != null && !charset.equals(TextForms.UTF_8);
-  }
-
-  /** Returns whether the body begins with the byte-order mark of UTF-16 or UTF-32. */
-  private static boolean hasWideMark(byte[] bytes) {
-    ByteBuffer start = ByteBuffer.wrap(bytes);
-    return (bytes.length >= 2 && (start.getChar(0) == 0xfeff || start.getChar(0) == 0xfffe))
-        || (bytes.length >= 4 && start.getInt(0) == 0xfeff);
   }
 }

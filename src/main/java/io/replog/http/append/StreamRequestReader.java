@@ -18,8 +18,8 @@ import io.replog.core.stream.TextForms;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.CapHeaders;
 import io.replog.http.request.ContentType;
-import io.replog.http.request.RequestBody;
 import io.replog.http.request.StreamPath;
+import io.replog.text.Mark;
 import java.time.DateTimeException;
 import java.time.OffsetDateTime;
 import java.util.List;
@@ -192,7 +192,7 @@ final class StreamRequestReader {
 
   private static Offset offsetIn(byte[] sent) {
     byte[] body = ContentType.of(null).toUtf8(sent);
-    int from = RequestBody.markLength(body);
+    int from = Mark.lengthInUtf8(body);
     try {
       return offset(new String(body, from, body.length - from, UTF_8).strip());
     } catch (IllegalArgumentException e) {

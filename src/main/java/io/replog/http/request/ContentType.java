@@ -8,6 +8,7 @@ import io.replog.core.stream.TextForms;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
+import io.replog.text.Mark;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -15,7 +16,6 @@ import java.io.InputStreamReader;
 import java.io.OutputStreamWriter;
 import java.io.Reader;
 import java.io.Writer;
-import java.nio.ByteBuffer;
 import java.nio.charset.Charset;
 import java.nio.charset.StandardCharsets;
 import java.util.stream.IntStream;
@@ -81,12 +81,14 @@ public record ContentType(String name, Charset charset) {
    * @throws ProblemException 400, if the body is not text of another charset that it names
    */
   public byte[] toUtf8(byte[] body) {
-    Charset actual = charsetOf(body);
+    Mark mark = Mark.of(body);
+    Charset actual = mark.length() > 0 ? mark.charset() : namedCharsetFor(body);
     if (actual.equals(UTF_8)) {
       return body;
     }
     ByteArrayOutputStream utf8 = new ByteArrayOutputStream(body.length);
-    try (Reader in = new InputStreamReader(new ByteArrayInputStream(body), actual.newDecoder());
+    var bytes = new ByteArrayInputStream(body, mark.length(), body.length - mark.length());
+    try (Reader in = new InputStreamReader(bytes, actual.newDecoder());
         Writer out = new OutputStreamWriter(utf8, UTF_8.newEncoder())) {
       char[] part = new char[1024];
       for (int count = in.read(part);
@@ -110,13 +112,8 @@ public record ContentType(String name, Charset charset) {
             Kind.UNSUPPORTED_MEDIA_TYPE, "the body is %s; it must be %s".formatted(name, allowed)));
   }
 
-  private Charset charsetOf(byte[] body) {
-    ByteBuffer start = ByteBuffer.wrap(body);
-    if (body.length >= 4 && (start.getInt(0) == 0xfffe0000 || start.getInt(0) == 0xfeff)) {
-      return StandardCharsets.UTF_32;
-    } else if (body.length >= 2 && (start.getChar(0) == 0xfeff || start.getChar(0) == 0xfffe)) {
-      return StandardCharsets.UTF_16;
-    } else if (charset.equals(UTF_8) || RequestBody.markLength(body) > 0) {
+  private Charset namedCharsetFor(byte[] body) {
+    if (charset.equals(UTF_8)) {
       return UTF_8;
     } else if (charset.equals(StandardCharsets.UTF_16) || charset.equals(StandardCharsets.UTF_32)) {
       throw ProblemException.invalid(

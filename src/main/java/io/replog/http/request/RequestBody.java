@@ -87,14 +87,4 @@ public final class RequestBody {
       throw ProblemException.invalid("the body is not UTF-8");
     }
   }
-
-  /** Returns the length of a leading byte-order mark, which some editors write, or 0. */
-  public static int markLength(byte[] utf8) {
-    return utf8.length >= 3
-            && utf8[0] == (byte) 0xef
-            && utf8[1] == (byte) 0xbb
-            && utf8[2] == (byte) 0xbf
-        ? 3
-        : 0;
-  }
 }

@@ -15,6 +15,7 @@ import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.response.MemoryBudget;
+import io.replog.text.Mark;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStreamReader;
@@ -78,7 +79,7 @@ public final class StrictJsonReader {
    * @throws ProblemException 400, if the bytes are not a JSON array; 413, if an element is too long
    */
   public static void elements(byte[] bytes, Consumer<byte[]> elements) {
-    int mark = RequestBody.markLength(bytes);
+    int mark = Mark.lengthInUtf8(bytes);
     // in Latin-1, the position of a character is that of its byte
     parse(
         bytes,
@@ -135,7 +136,7 @@ public final class StrictJsonReader {
 
   /** Decodes a long body in parts, because the whole text would take several times its length. */
   private static JsonParser parser(byte[] bytes, Charset charset) throws IOException {
-    int from = RequestBody.markLength(bytes);
+    int from = Mark.lengthInUtf8(bytes);
     int length = bytes.length - from;
     return length <= MemoryBudget.MIN_CHUNK_BYTES
         ? Json.factory().createParser(new String(bytes, from, length, charset))

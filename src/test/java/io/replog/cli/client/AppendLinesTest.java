@@ -93,6 +93,20 @@ class AppendLinesTest {
     assertThat(err.toString()).contains("line 2 is not UTF-8, nor UTF-16");
   }
 
+  @Test
+  void dropsTheMarkOfEachJoinedFile() {
+    for (var charset : List.of(UTF_8, UTF_16LE)) {
+      node.requests().clear();
+      confirm(2);
+      assertThat(append("\ufeff1\r\n\ufeff2\ufeff\r\n".getBytes(charset))).isZero();
+      assertThat(node.requests())
+          .map(StubNode.Request::body)
+          .containsExactly(
+              "{\"message\":\"1\",\"timeoutMs\":2000}",
+              "{\"message\":\"2\ufeff\",\"timeoutMs\":2000}");
+    }
+  }
+
   private void confirm(int appends) {
     for (int i = 0; i < appends; i++) {
       node.answers(201, JSON, "{\"sequence\":1}");

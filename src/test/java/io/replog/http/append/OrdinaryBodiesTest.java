@@ -105,7 +105,10 @@ public class OrdinaryBodiesTest {
         Arguments.of("", "text/json; charset=utf8", "{`message`:`é`}", List.of("é")),
         Arguments.of("", "text/plain ; Charset=\"UTF-8\";", "é", List.of("é")),
         Arguments.of(
-            "", "application/jsonl", MARK + "1\n" + MARK + "2\n", List.of("1", MARK + "2")));
+            "",
+            "application/jsonl",
+            MARK + "1\n" + MARK + "\r\n" + MARK + "2" + MARK + "\n",
+            List.of("1", "2" + MARK)));
   }
 
   @ParameterizedTest

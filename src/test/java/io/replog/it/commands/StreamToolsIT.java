@@ -234,7 +234,12 @@ class StreamToolsIT {
         .hasSizeLessThan(1000);
   }
 
-  /** A tilde stands for a byte-order mark. The last column is the stored charset, or a status. */
+  /** A tilde stands for a byte-order mark, and a bar for a line feed. */
+  private static String spelled(String text) {
+    return text.replace('~', '\ufeff').replace('|', '\n');
+  }
+
+  /** The last column is the stored charset, or a status. */
   @ParameterizedTest
   @CsvSource({
     "text/plain; charset=utf-8, text/plain; charset=ISO-8859-1, Müller, latin1, Müller, UTF-8",
@@ -250,6 +255,12 @@ class StreamToolsIT {
     "text/plain, text/plain; charset=what, Müller, latin1, unknown charset, 409",
     "a/b; charset=utf-8, a/b; charset=utf-16, ~ü, UTF-16LE, ~ü, UTF-16LE",
     "application/x-ndjson, application/x-ndjson, ~{}, UTF-8, {}, UTF-8",
+    "application/x-ndjson, application/x-ndjson, ~1|~\"~\"|, UTF-8, 1|\"~\"|, UTF-8",
+    "application/x-ndjson, application/x-ndjson, ~1|~\"ü\"|, UTF-16LE, 1|\"ü\"|, UTF-8",
+    "text/jsonl, text/jsonl, ~1|, UTF-32BE, 1|, UTF-8",
+    "application/ld+json, application/ld+json, ~{}, UTF-16BE, {}, UTF-8",
+    "application/x-ndjson; charset=utf-16, application/x-ndjson, ~1|, UTF-16LE, ~1|, UTF-16LE",
+    "text/csv, text/csv, ~a|~b, UTF-16LE, ~a|~b, UTF-16LE",
     "application/json, application/json, ~[1], UTF-8, [1], UTF-8",
     "application/json, application/json, ~\"ü\", UTF-16LE, [\"ü\"], UTF-8",
     "application/json, application/json; charset=latin1, \"ü\", latin1, [\"ü\"], UTF-8",
@@ -261,13 +272,12 @@ class StreamToolsIT {
       throws Exception {
     String name = "charset/" + UUID.randomUUID();
     viaStandby("PUT", name, new byte[0], TYPE, ofStream);
-    var answer =
-        viaStandby("POST", name, text.replace('~', '\ufeff').getBytes(sent), TYPE, ofAppend);
+    var answer = viaStandby("POST", name, spelled(text).getBytes(sent), TYPE, ofAppend);
     if (stored.matches("\\d+")) {
       assertThat(answer.body()).asString(UTF_8).contains("\"status\":" + stored, expected);
     } else {
       assertThat(viaStandby("GET", name, new byte[0]).body())
-          .isEqualTo(expected.replace('~', '\ufeff').getBytes(Charset.forName(stored)));
+          .isEqualTo(spelled(expected).getBytes(Charset.forName(stored)));
     }
   }
 
@@ -329,7 +339,7 @@ class StreamToolsIT {
     String line =
         "'" + String.join("' '", ReplogProcess.command(ReplogProcess.SMALL, append)) + "'";
     assertThat(PROCESSES.shell(Map.of("LC_ALL", "C.UTF-8"), line + " $(printf 'M\\374ller')").err())
-        .contains("an argument is not UTF-8");
+        .contains("an argument or a setting is not UTF-8");
     assertThat(stream(0, "read windows")).isEqualTo("ü\na\nb\n");
   }
 

@@ -239,7 +239,7 @@ class ArchitectureTest {
   static final ArchRule everyHttpClientChecksItsServer =
       noClasses()
           .that()
-          .haveNameNotMatching(".*[.](Transport|CollectorClient|JdkHttpService)")
+          .haveNameNotMatching(".*[.](Transport|JdkHttpService)")
           .should()
           .callMethod(HttpClient.class, "newBuilder")
           .orShould()

@@ -354,11 +354,12 @@ public record NodeSettings(
                   + " each step of a message, with its sequence. `text`: also the first 60"
                   + " characters of the message. Writes to streams are never logged.")
           AppendLogMode appendLog,
-      @Setting(name = "tracing.endpoint")
+      @Setting(name = "tracing.endpoint", form = Setting.Form.URL_WITH_PATH)
           @Doc(
-              "The URL of an OTLP/HTTP collector. The node sends it the spans of appends with a"
-                  + " sampled `traceparent`.")
-          @Nullable URI tracingEndpoint) {}
+              "The base URL of an OTLP/HTTP collector. The node adds `/v1/traces` unless the URL"
+                  + " ends so, and sends there the spans of appends with a sampled `traceparent`.")
+          @Nullable URI tracingEndpoint,
+      TracingHeaders tracingHeaders) {}
 
   /**
    * The Kubernetes objects of the cluster that this node belongs to.

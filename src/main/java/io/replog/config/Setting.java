@@ -35,6 +35,7 @@ import java.lang.annotation.Target;
   enum Form {
     OF_TYPE,
     OBJECT_NAME,
+    URL_WITH_PATH,
     DURATION_OR_NEVER
   }
 

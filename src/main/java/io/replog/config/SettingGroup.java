@@ -70,6 +70,7 @@ final class SettingGroup {
   private static SettingType<?> type(Setting setting, Class<?> type) {
     return switch (setting.form()) {
       case OBJECT_NAME -> SettingType.objectName();
+      case URL_WITH_PATH -> SettingType.urlWithPath();
       case DURATION_OR_NEVER -> SettingType.durationOrNever(setting.min(), setting.max());
       case OF_TYPE -> type(type, setting.min(), setting.max());
     };

@@ -271,20 +271,29 @@ public record SettingType<T>(String allowed, Function<String, Optional<T>> reade
    */
   static SettingType<URI> url() {
     return new SettingType<>(
-        "a URL such as http://localhost:8080 or localhost:8080", SettingType::anyUrl);
+        "a URL such as http://localhost:8080 or localhost:8080, without a path",
+        text -> anyUrl(text).filter(url -> url.getRawPath().isEmpty()));
+  }
+
+  /** Like {@link #url}, with an optional path. The path loses its final slashes. */
+  static SettingType<URI> urlWithPath() {
+    return new SettingType<>(
+        "a URL such as http://localhost:4318 or localhost:4318, without user, query or fragment",
+        SettingType::anyUrl);
   }
 
   static SettingType<List<URI>> urls() {
     return new SettingType<>(
         "different URLs separated by commas, such as http://localhost:8081,http://localhost:8082 or"
-            + " localhost:8081,localhost:8082",
+            + " localhost:8081,localhost:8082, without a path",
         text -> list(text, url()).filter(all -> all.stream().distinct().count() == all.size()));
   }
 
   /** Like {@link #urls}, for a setting that mostly has one URL. */
   static SettingType<List<URI>> urlOrUrls() {
     return new SettingType<>(
-        "a URL such as http://localhost:8080 or localhost:8080, or several separated by commas",
+        "a URL such as http://localhost:8080 or localhost:8080, or several separated by commas,"
+            + " without a path",
         urls()::read);
   }
 
@@ -362,7 +371,6 @@ public record SettingType<T>(String allowed, Function<String, Optional<T>> reade
     try {
       URI uri = new URI(text.contains("://") ? text : "http://" + text);
       String scheme = String.valueOf(uri.getScheme()).toLowerCase(Locale.ROOT);
-      String path = uri.getRawPath();
       boolean whole = text.contains("://") || uri.getPort() > 0;
       if (!whole
           || !(scheme.equals("http") || scheme.equals("https"))
@@ -371,12 +379,12 @@ public record SettingType<T>(String allowed, Function<String, Optional<T>> reade
           || uri.getPort() > 65535
           || uri.getRawUserInfo() != null
           || uri.getRawQuery() != null
-          || uri.getRawFragment() != null
-          || !(path == null || path.isEmpty() || path.equals("/"))) {
+          || uri.getRawFragment() != null) {
         return Optional.empty();
       }
       String port = uri.getPort() < 0 ? "" : ":" + uri.getPort();
-      return Optional.of(new URI(scheme + "://" + uri.getHost() + port));
+      String path = uri.getRawPath().replaceFirst("/+$", "");
+      return Optional.of(new URI(scheme + "://" + uri.getHost() + port + path));
     } catch (URISyntaxException e) {
       return Optional.empty();
     }

@@ -192,13 +192,21 @@ public final class Settings {
         group(NodeSettings.Archive.class, find(Property.ARCHIVE_URL).orElse(null)),
         compaction(),
         get(Property.FAULTS),
-        group(NodeSettings.Diagnostics.class),
+        diagnostics(),
         KubernetesProperty.settings(this, kind, declared() != null),
         trust(),
         find(AccessProperty.HOSTS).orElse(List.of()),
         commandHosts(),
         find(AccessProperty.ORIGINS).orElse(List.of()),
         limits());
+  }
+
+  /** A node without tracing ignores OpenTelemetry's variables, which other programs may own. */
+  private NodeSettings.Diagnostics diagnostics() {
+    boolean traces = find(Property.named("tracing.endpoint")).isPresent();
+    return group(
+        NodeSettings.Diagnostics.class,
+        traces ? TracingHeaders.of(environment) : TracingHeaders.NONE);
   }
 
   /** An invalid URL does not stop a node. The commands that use the URL report it. */

@@ -65,6 +65,7 @@ final class HttpSetup {
                     settings.appends(),
                     settings.faultsEnabled(),
                     settings.diagnostics().tracingEndpoint(),
+                    settings.diagnostics().tracingHeaders(),
                     ProcessLimits.check(settings.limits()),
                     allowedHosts(),
                     lifecycle.proxyTimeouts(),

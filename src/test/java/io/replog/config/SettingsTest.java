@@ -300,6 +300,9 @@ class SettingsTest {
     "SECONDARIES, 'a,b', 'different URLs separated by commas, such as http://localhost:8081'",
     "SECONDARIES, 'http://a:1,,', different URLs",
     "SECONDARIES, 'http://a:1,a:1', different URLs",
+    "SECONDARIES, http://a:1/b, without a path",
+    "REPLOG_ADVERTISE, http://a:1/b, without a path",
+    "REPLOG_TRACING_ENDPOINT, http://a:1/b?c, 'without user, query or fragment'",
     "SERVER_ID, 'a b', letters",
     "REPLOG_HEARTBEAT, often, a duration",
     "REPLOG_HEARTBEAT, 1ms, from 10ms",
@@ -316,6 +319,52 @@ class SettingsTest {
         .hasMessageContaining(allowed)
         .message()
         .doesNotContain("\n");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "c:4318, http://c:4318",
+    "https://c/, https://c",
+    "https://c/api/a%20b/, https://c/api/a%20b",
+    "c:4318/v1/traces, http://c:4318/v1/traces"
+  })
+  void theCollectorsUrlKeepsItsPath(String given, URI expected) {
+    assertThat(master(Map.of("REPLOG_TRACING_ENDPOINT", given)).diagnostics().tracingEndpoint())
+        .isEqualTo(expected);
+  }
+
+  @Test
+  void theCollectorGetsTheHeadersOfOpenTelemetrysVariables() {
+    Map<String, String> variables = new HashMap<>(Map.of("REPLOG_TRACING_ENDPOINT", "c:4318"));
+    variables.put("OTEL_EXPORTER_OTLP_HEADERS", "Authorization=Basic%20s3cret+/== , org = a%2Cb,");
+    assertThat(master(variables).diagnostics().tracingHeaders().byName())
+        .isEqualTo(Map.of("Authorization", "Basic s3cret+/==", "org", "a,b"));
+    assertThat(master(variables).toString()).doesNotContain("s3cret");
+
+    variables.put("OTEL_EXPORTER_OTLP_TRACES_HEADERS", "only=this");
+    assertThat(master(variables).diagnostics().tracingHeaders().byName())
+        .isEqualTo(Map.of("only", "this"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "s3cret, has no '='",
+    "Authorization: Basic s3cret==, has a name",
+    "=s3cret, has a name",
+    "Host=s3cret, has a name",
+    "key=s3cret%, has a value",
+    "key=s3cret%0D%0Aother: 1, has a value"
+  })
+  void aMalformedHeaderStopsOnlyANodeThatTracesAndIsNotQuoted(String item, String fault) {
+    var variables = new HashMap<>(Map.of("OTEL_EXPORTER_OTLP_HEADERS", "a=s3cret," + item));
+    assertThat(master(variables).diagnostics().tracingHeaders()).isEqualTo(TracingHeaders.NONE);
+
+    variables.put("REPLOG_TRACING_ENDPOINT", "c:4318");
+    assertThatThrownBy(() -> master(variables))
+        .isInstanceOf(InvalidSettingException.class)
+        .hasNoCause()
+        .hasMessageStartingWith("item 2 of OTEL_EXPORTER_OTLP_HEADERS " + fault)
+        .hasMessageNotContaining("s3cret");
   }
 
   @Test

@@ -3,6 +3,7 @@ package io.replog.http.append;
 import io.micronaut.http.HttpHeaders;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendOutcome.Appended;
+import io.replog.http.forward.ForwardedRequest;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.MasterApi.EntryTimeline;
 import io.replog.node.api.Node;
@@ -27,6 +28,10 @@ import org.jspecify.annotations.Nullable;
 @Singleton
 final class AppendTraces {
   static final String TRACEPARENT = "traceparent";
+  static final String TRACESTATE = "tracestate";
+
+  /** W3C Trace Context asks for this many characters of {@code tracestate} to be passed on. */
+  private static final int MAX_STATE_LENGTH = 512;
 
   /**
    * Maximum number of appends whose copies are watched until all are on disk. Further appends get
@@ -49,7 +54,7 @@ final class AppendTraces {
       spans = null;
       scheduler = null;
     } else {
-      spans = new SpanExporter(endpoint, node.id());
+      spans = new SpanExporter(endpoint, settings.tracingHeaders(), node.id());
       scheduler =
           Executors.newSingleThreadScheduledExecutor(
               Thread.ofPlatform().name("traces").daemon(true).factory());
@@ -60,9 +65,10 @@ final class AppendTraces {
    * A traced append.
    *
    * @param parent the client's {@code traceparent}
+   * @param state the client's {@code tracestate}; empty without one
    * @param began when the node had parsed the request
    */
-  record Traced(String parent, Instant began) {}
+  record Traced(String parent, String state, Instant began) {}
 
   /** Starts a trace. Returns null if this append is not traced. */
   @Nullable Traced start(HttpHeaders headers) {
@@ -70,9 +76,31 @@ final class AppendTraces {
       return null;
     }
     String parent = headers.get(TRACEPARENT);
-    return parent != null && SpanExporter.isSampled(parent)
-        ? new Traced(parent, Instant.now())
-        : null;
+    if (parent == null) {
+      return null;
+    }
+    Traced trace = new Traced(parent, state(headers), Instant.now());
+    return SpanExporter.isSampled(trace) ? trace : null;
+  }
+
+  /** Adds the client's {@code tracestate}, unless it would make the head too long to forward. */
+  static ForwardedRequest withState(ForwardedRequest request, HttpHeaders given) {
+    String state = state(given);
+    if (!state.isEmpty()) {
+      request.headers().set(TRACESTATE, state);
+      if (!request.hasShortHead()) {
+        request.headers().remove(TRACESTATE);
+      }
+    }
+    return request;
+  }
+
+  /** Joins the lines of {@code tracestate}. A long list loses its last members. */
+  private static String state(HttpHeaders headers) {
+    String state = String.join(",", headers.getAll(TRACESTATE));
+    return state.length() <= MAX_STATE_LENGTH
+        ? state
+        : state.substring(0, Math.max(0, state.lastIndexOf(',', MAX_STATE_LENGTH)));
   }
 
   /** Exports the span of an append when its response is sent, and later the spans of its copies. */

@@ -78,14 +78,16 @@ final class MessageWrite implements Write<AppendOutcome> {
         request.size(),
         (node, onResult, via, onTaken) -> node.append(request, onResult, via, onTaken),
         () ->
-            new ForwardedRequest(
-                HttpMethod.POST,
-                "/messages" + options.encoded(),
-                ForwardedRequest.select(headers, FORWARDED_HEADERS)
-                    .set(HttpHeaderNames.CONTENT_TYPE, format.mediaType()),
-                text,
-                request.timeout(),
-                true));
+            AppendTraces.withState(
+                new ForwardedRequest(
+                    HttpMethod.POST,
+                    "/messages" + options.encoded(),
+                    ForwardedRequest.select(headers, FORWARDED_HEADERS)
+                        .set(HttpHeaderNames.CONTENT_TYPE, format.mediaType()),
+                    text,
+                    request.timeout(),
+                    true),
+                headers));
   }
 
   @Override

@@ -10,10 +10,10 @@ import io.opentelemetry.api.trace.Tracer;
 import io.opentelemetry.api.trace.propagation.W3CTraceContextPropagator;
 import io.opentelemetry.context.Context;
 import io.opentelemetry.context.propagation.TextMapGetter;
-import io.opentelemetry.exporter.otlp.http.trace.OtlpHttpSpanExporter;
 import io.opentelemetry.sdk.resources.Resource;
 import io.opentelemetry.sdk.trace.SdkTracerProvider;
 import io.opentelemetry.sdk.trace.export.BatchSpanProcessor;
+import io.replog.config.TracingHeaders;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendOutcome.Appended;
 import io.replog.node.api.MasterApi.EntryTimeline;
@@ -44,16 +44,23 @@ final class SpanExporter implements AutoCloseable {
   private static final AttributeKey<Boolean> DURABLE = AttributeKey.booleanKey("replog.durable");
   private static final long STOP_SECONDS = 2;
 
-  private static final TextMapGetter<String> HEADER =
+  private static final TextMapGetter<AppendTraces.Traced> HEADERS =
       new TextMapGetter<>() {
         @Override
-        public Iterable<String> keys(String parent) {
-          return List.of(AppendTraces.TRACEPARENT);
+        public Iterable<String> keys(AppendTraces.Traced trace) {
+          return List.of(AppendTraces.TRACEPARENT, AppendTraces.TRACESTATE);
         }
 
         @Override
-        public @Nullable String get(@Nullable String parent, String key) {
-          return key.equals(AppendTraces.TRACEPARENT) ? parent : null;
+        public @Nullable String get(AppendTraces.@Nullable Traced trace, String key) {
+          if (trace == null) {
+            return null;
+          }
+          return switch (key) {
+            case AppendTraces.TRACEPARENT -> trace.parent();
+            case AppendTraces.TRACESTATE -> trace.state();
+            default -> null;
+          };
         }
       };
 
@@ -61,11 +68,10 @@ final class SpanExporter implements AutoCloseable {
   private final Tracer tracer;
 
   /**
-   * @param endpoint URL of the collector, without {@code /v1/traces}
+   * @param endpoint URL of the collector
    * @param node the id of this node
    */
-  SpanExporter(URI endpoint, String node) {
-    String base = endpoint.toString().replaceAll("/+$", "");
+  SpanExporter(URI endpoint, TracingHeaders headers, String node) {
     Resource resource =
         Resource.getDefault()
             .merge(
@@ -79,23 +85,18 @@ final class SpanExporter implements AutoCloseable {
         SdkTracerProvider.builder()
             .setResource(resource)
             .addSpanProcessor(
-                BatchSpanProcessor.builder(
-                        OtlpHttpSpanExporter.builder()
-                            .setEndpoint(base + "/v1/traces")
-                            .setComponentLoader(CollectorClient.LOADER)
-                            .build())
-                    .build())
+                BatchSpanProcessor.builder(CollectorExporter.of(endpoint, headers)).build())
             .build();
     tracer = provider.get("io.replog");
   }
 
   /** Returns whether a {@code traceparent} header belongs to a sampled trace. */
-  static boolean isSampled(String traceparent) {
-    return Span.fromContext(parent(traceparent)).getSpanContext().isSampled();
+  static boolean isSampled(AppendTraces.Traced trace) {
+    return Span.fromContext(parent(trace)).getSpanContext().isSampled();
   }
 
-  private static Context parent(String traceparent) {
-    return W3CTraceContextPropagator.getInstance().extract(Context.root(), traceparent, HEADER);
+  private static Context parent(AppendTraces.Traced trace) {
+    return W3CTraceContextPropagator.getInstance().extract(Context.root(), trace, HEADERS);
   }
 
   /** Exports the span of an append whose response is sent now. */
@@ -126,7 +127,7 @@ final class SpanExporter implements AutoCloseable {
   private Span begin(AppendTraces.Traced trace) {
     return tracer
         .spanBuilder("append")
-        .setParent(parent(trace.parent()))
+        .setParent(parent(trace))
         .setSpanKind(SpanKind.SERVER)
         .setStartTimestamp(trace.began())
         .startSpan();

@@ -119,7 +119,8 @@ final class StreamWrite implements Write<StreamOutcome> {
     if (parent != null && parent.length() <= MAX_TRACEPARENT_LENGTH) {
       selected.set(AppendTraces.TRACEPARENT, parent);
     }
-    return new ForwardedRequest(method, path(), selected, body, null, true);
+    return AppendTraces.withState(
+        new ForwardedRequest(method, path(), selected, body, null, true), headers);
   }
 
   @Override

@@ -2,6 +2,7 @@ package io.replog.http.settings;
 
 import io.replog.config.HttpLimits;
 import io.replog.config.NodeSettings;
+import io.replog.config.TracingHeaders;
 import java.net.URI;
 import org.jspecify.annotations.Nullable;
 
@@ -18,6 +19,7 @@ public record HttpSettings(
     NodeSettings.Appends appends,
     boolean faultsEnabled,
     @Nullable URI tracing,
+    TracingHeaders tracingHeaders,
     HttpLimits limits,
     AllowedHosts hosts,
     ProxyTimeouts proxy,

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import io.replog.core.AppendOutcome;
 import io.replog.core.AppendOutcome.Copy;
 import io.replog.core.NodeRole;
 import io.replog.core.Refusal;
@@ -27,6 +28,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the spans that an OpenTelemetry collector receives. */
 @Timeout(60)
@@ -36,7 +39,6 @@ class AppendTracesTest {
   private static final String PARENT = "00f067aa0ba902b7";
 
   private final List<String> received = new CopyOnWriteArrayList<>();
-  private final List<String> upgrades = new CopyOnWriteArrayList<>();
   private HttpServer collector;
   private Api api;
 
@@ -46,13 +48,12 @@ class AppendTracesTest {
     collector.createContext(
         "/v1/traces",
         exchange -> {
-          upgrades.addAll(exchange.getRequestHeaders().getOrDefault("Upgrade", List.of()));
           received.add(new String(exchange.getRequestBody().readAllBytes(), ISO_8859_1));
           exchange.sendResponseHeaders(200, -1);
           exchange.close();
         });
     collector.start();
-    api = Api.tracing(URI.create("http://127.0.0.1:" + collector.getAddress().getPort() + "/"));
+    api = Api.tracing(URI.create("http://127.0.0.1:" + collector.getAddress().getPort()));
   }
 
   @AfterEach
@@ -111,13 +112,26 @@ class AppendTracesTest {
         .doesNotContain("private");
   }
 
-  /** The JDK queues the frames of HTTP/2 without a limit, so a collector could fill the heap. */
-  @Test
-  void theExporterOffersNoUpgradeToHttp2() {
-    append("00-" + TRACE + "-" + PARENT + "-01");
+  @ParameterizedTest
+  @ValueSource(strings = {"/messages", "/v1/stream/s"})
+  void aSpanKeepsTheTraceStateThroughAStandbyUpToItsLimit(String path) {
+    ((RecordedStreams) api.node.streams())
+        .answer(new StreamOutcome.Appended(false, Offset.BEGINNING, false, null, 7));
+    try (Api standby = Api.start()) {
+      var elsewhere = new Refusal.NotMaster("http://127.0.0.1:" + api.port());
+      standby.node.view = FakeNode.view(NodeRole.STANDBY, List.of());
+      standby.node.outcome = _ -> new AppendOutcome.Refused(elsewhere);
+      ((RecordedStreams) standby.node.streams()).answer(StreamOutcome.refused(elsewhere));
+      String state = "shop=first,bank=second,long=" + "x".repeat(3000);
+      String parent = "00-" + TRACE + "-" + PARENT + "-01";
+      assertThat(
+              standby
+                  .post(path, "{\"message\":\"x\"}", "traceparent", parent, "tracestate", state)
+                  .status())
+          .isIn(201, 204);
+    }
     api.stopServer(); // stopping the server exports the remaining spans
-    assertThat(received).isNotEmpty();
-    assertThat(upgrades).isEmpty();
+    assertThat(String.join("", received)).contains("shop=first,bank=second").doesNotContain("xxx");
   }
 
   @Test

@@ -6,6 +6,7 @@ import io.micronaut.context.DefaultApplicationContextBuilder;
 import io.replog.config.HttpLimits;
 import io.replog.config.NodeSettings;
 import io.replog.config.Settings;
+import io.replog.config.TracingHeaders;
 import io.replog.http.settings.AllowedHosts;
 import io.replog.http.settings.HttpSettings;
 import io.replog.http.settings.ProxyTimeouts;
@@ -66,6 +67,7 @@ public final class FakeNodeContext extends DefaultApplicationContextBuilder {
             Settings.defaults(NodeSettings.Appends.class),
             faults,
             tracing,
+            TracingHeaders.NONE,
             limits,
             hosts,
             proxy,

@@ -41,7 +41,10 @@ final class KubernetesReporter implements AutoCloseable {
   /** Repairs labels, annotations and authorities that somebody else has changed. */
   private static final Duration REPUBLISH = Duration.ofSeconds(10);
 
-  /** Masters that write the cluster record at once get a conflict, and must not wait long. */
+  /**
+   * Masters that write the cluster record at once get a conflict, and must not wait long. After any
+   * other failure, such as 403 or 429, a master waits for {@link #REPUBLISH}.
+   */
   private static final Duration RETRY_RECORD = Duration.ofMillis(500);
 
   private static final Duration NO_MASTER_AFTER = Duration.ofSeconds(30);
@@ -81,6 +84,7 @@ final class KubernetesReporter implements AutoCloseable {
   private boolean wasLeading;
   private boolean wasBackfilling;
   private long annotatedAtNanos = refreshedAtNanos;
+  private boolean hasConflict;
 
   /** Whether this master has had all kept files since it last became ready. */
   private boolean hasHadAllFiles;
@@ -167,8 +171,7 @@ final class KubernetesReporter implements AutoCloseable {
         && leads == wasLeading
         && isBackfilling == wasBackfilling
         && System.nanoTime() - publishedAtNanos < REPUBLISH.toNanos()) {
-      if (failing.contains(RECORD)
-          && System.nanoTime() - annotatedAtNanos > RETRY_RECORD.toNanos()) {
+      if (hasConflict && System.nanoTime() - annotatedAtNanos > RETRY_RECORD.toNanos()) {
         annotateRecord(leads, isBackfilling);
       }
       return;
@@ -204,7 +207,17 @@ final class KubernetesReporter implements AutoCloseable {
   }
 
   private void annotateRecord(boolean leads, boolean isBackfilling) {
-    attempt(RECORD, () -> objects.annotateRecord(node.id(), leads, isBackfilling, this::isGone));
+    hasConflict = false;
+    attempt(
+        RECORD,
+        () -> {
+          try {
+            objects.annotateRecord(node.id(), leads, isBackfilling, this::isGone);
+          } catch (ClusterObjects.ConflictException e) {
+            hasConflict = true;
+            throw e;
+          }
+        });
     annotatedAtNanos = System.nanoTime();
   }
 

@@ -13,6 +13,8 @@ import org.jspecify.annotations.Nullable;
 public final class InMemoryRecords implements ClusterRecords {
   private @Nullable ClusterRecord record;
   private boolean up = true;
+  private boolean refusesWrites;
+  private int writes;
   private int version;
   private final List<ClusterRecord> history = new ArrayList<>();
 
@@ -39,7 +41,8 @@ public final class InMemoryRecords implements ClusterRecords {
   @Override
   public void write(ClusterRecord next, Consumer<Answer> onResult) {
     ClusterRecord now = record;
-    if (!up) {
+    writes++;
+    if (!up || refusesWrites) {
       onResult.accept(new Answer.Unavailable("unavailable in this test"));
       return;
     }
@@ -67,6 +70,16 @@ public final class InMemoryRecords implements ClusterRecords {
   /** Makes the record available or unavailable. */
   public void up(boolean now) {
     up = now;
+  }
+
+  /** Lets only reads succeed, like a Role without the right to write. */
+  public void refuseWrites(boolean now) {
+    refusesWrites = now;
+  }
+
+  /** Counts the calls of {@link #write}, also the failed ones. */
+  public int writes() {
+    return writes;
   }
 
   /** Simulates a new installation: the record is then left over from the earlier one. */

@@ -18,6 +18,8 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 @Tag("slow")
 class KubernetesReporterTest {
@@ -90,6 +92,24 @@ class KubernetesReporterTest {
     }
     assertThat(notes())
         .containsOnly("backfill.replog.io/clients-master-here", "backfill.replog.io/master-0");
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {403, 409, 429})
+  void theReporterRepeatsItsNoteQuicklyOnlyAfterAConflict(int status) {
+    putRecord();
+    api.refusePuts(status);
+    try (var reporter = new KubernetesReporter(NewMasters.inBackfill(), settings(LONG), () -> "")) {
+      reporter.start();
+      // each look at the Services lists the Endpoints twice, and the second comes after 2 s
+      Awaitility.await().atMost(Duration.ofMinutes(1)).until(() -> count("GET .*/endpoints") >= 4);
+    }
+    assertThat(count("PUT .*")).isPositive();
+    assertThat(count("PUT .*") > 1).as("%s", api.requests()).isEqualTo(status == 409);
+  }
+
+  private long count(String pattern) {
+    return api.requests().stream().filter(request -> request.matches(pattern)).count();
   }
 
   private void putRecord(String... notes) {

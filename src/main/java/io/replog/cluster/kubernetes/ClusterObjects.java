@@ -6,6 +6,7 @@ import com.google.gson.JsonObject;
 import io.replog.cluster.kubernetes.KubernetesApi.Answer;
 import io.replog.config.NodeSettings;
 import java.io.IOException;
+import java.net.HttpURLConnection;
 import java.net.URI;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
@@ -41,6 +42,15 @@ public final class ClusterObjects {
    * @param reason one word in upper camel case
    */
   public record Event(boolean isWarning, String reason, String message) {}
+
+  /** The status 409: somebody else has written the object first, so a repetition can succeed. */
+  public static final class ConflictException extends IOException {
+    private static final long serialVersionUID = 1;
+
+    ConflictException(String why) {
+      super(why);
+    }
+  }
 
   private static final Logger LOG = LoggerFactory.getLogger(ClusterObjects.class);
   private static final String BACKFILL_OF = "backfill.replog.io/";
@@ -235,7 +245,10 @@ public final class ClusterObjects {
     return switch (answer) {
       case Answer.Found(var object) -> object;
       case Answer.Missing() -> throw new IOException("404 the object does not exist");
-      case Answer.Refused(_, String why) -> throw new IOException(why);
+      case Answer.Refused(int status, String why) ->
+          throw status == HttpURLConnection.HTTP_CONFLICT
+              ? new ConflictException(why)
+              : new IOException(why);
       case Answer.Unreachable(String why) -> throw new IOException(why);
     };
   }

@@ -111,9 +111,12 @@ public final class BootstrapPhase extends NonLeadingPhase {
   private void onWritten(Answer answer) {
     if (answer instanceof Answer.Is(ClusterRecord mine)) {
       becomeFounder(mine);
+    } else if (answer instanceof Answer.Unavailable) {
+      // The write was refused, or its result is unknown: the next regular read tells.
+      record = answer;
     } else {
-      // Another node was first, or the result of the write is unknown: read the record again.
-      record = answer instanceof Answer.Unavailable ? answer : null;
+      // Another node was first: read the record again at once.
+      record = null;
       readStarted = false;
     }
   }

@@ -4,6 +4,7 @@ import io.replog.cluster.ClusterRecord;
 import io.replog.cluster.ClusterRecords.Answer;
 import io.replog.core.Seat;
 import io.replog.replication.PeerMessage.Mastership;
+import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -23,6 +24,9 @@ import org.slf4j.LoggerFactory;
 public final class ClusterRecordUpdater {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterRecordUpdater.class);
 
+  /** Once the cluster is formed, no append waits for the record, so a failed call waits longer. */
+  private static final Duration RETRY_WHEN_FORMED = Duration.ofSeconds(10);
+
   private final MasterContext context;
   private final Mastership mastership;
   private final BooleanSupplier leads;
@@ -34,6 +38,7 @@ public final class ClusterRecordUpdater {
   private @Nullable List<String> recordedSeats;
 
   private boolean callPending;
+  private boolean hasFailed;
   private long readAtNanos;
   private String lastWarning = "";
 
@@ -68,9 +73,11 @@ public final class ClusterRecordUpdater {
         || context.state().incumbentEpoch() > 0) {
       updateNeeded = true;
     }
-    boolean due =
-        context.loop().nanoTime() - readAtNanos
-            >= context.config().detection().suspected().toNanos();
+    Duration pause =
+        hasFailed && context.state().incumbentEpoch() > 0
+            ? RETRY_WHEN_FORMED
+            : context.config().detection().suspected();
+    boolean due = context.loop().nanoTime() - readAtNanos >= pause.toNanos();
     if (updateNeeded && due) {
       readRecord();
     }
@@ -104,6 +111,7 @@ public final class ClusterRecordUpdater {
             .execute(
                 () -> {
                   callPending = false;
+                  hasFailed = answer instanceof Answer.Unavailable;
                   if (leads.getAsBoolean()) {
                     then.accept(answer);
                   }

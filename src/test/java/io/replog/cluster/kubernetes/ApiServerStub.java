@@ -43,6 +43,7 @@ public final class ApiServerStub implements AutoCloseable {
   private final List<Watch> watches = new CopyOnWriteArrayList<>();
   private final List<String> requests = new CopyOnWriteArrayList<>();
   private volatile Behaviour behaviour = Behaviour.WELL;
+  private volatile int statusOfPuts;
   private volatile boolean hasEndpoints = true;
   private @Nullable HttpServer server;
   private JsonObject statefulSet = new JsonObject();
@@ -244,6 +245,11 @@ public final class ApiServerStub implements AutoCloseable {
     metadata.getAsJsonObject("annotations").addProperty(key, value);
   }
 
+  /** Answers each later PUT with this status. */
+  public void refusePuts(int status) {
+    statusOfPuts = status;
+  }
+
   private void handle(HttpExchange exchange) throws IOException {
     String method = exchange.getRequestMethod();
     String path = exchange.getRequestURI().getPath();
@@ -252,6 +258,10 @@ public final class ApiServerStub implements AutoCloseable {
     hang();
     if (behaviour == Behaviour.FORBIDDING) {
       reject(exchange, 403, "Forbidden", method + " " + path + " is forbidden");
+      return;
+    }
+    if (statusOfPuts != 0 && method.equals("PUT")) {
+      reject(exchange, statusOfPuts, "Refused", "the test refuses " + path);
       return;
     }
     String body = new String(exchange.getRequestBody().readAllBytes(), UTF_8);

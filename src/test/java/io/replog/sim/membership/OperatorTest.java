@@ -122,6 +122,35 @@ class OperatorTest {
   }
 
   @Test
+  void aFounderRepeatsARefusedWriteOfTheRecordOnceASecond() {
+    ManagedCluster cluster = new ManagedCluster(7, 1, 2, EPHEMERAL);
+    cluster.records().refuseWrites(true);
+    cluster.startAll();
+    cluster.run(Duration.ofSeconds(30));
+    assertThat(cluster.records().writes()).isBetween(10, 31);
+
+    cluster.records().refuseWrites(false);
+    cluster.awaitVoting(2);
+  }
+
+  @Test
+  void aFormedClusterRepeatsARefusedWriteOfTheRecordEveryTenSeconds() {
+    ManagedCluster cluster = ManagedCluster.founded(EPHEMERAL, 3);
+    cluster.run(A_WHILE);
+    int before = cluster.records().writes();
+    cluster.records().refuseWrites(true);
+    cluster.scale(2);
+    cluster.run(Duration.ofSeconds(60));
+    assertThat(cluster.records().writes() - before).isBetween(2, 7);
+
+    cluster.records().refuseWrites(false);
+    cluster.run(Duration.ofSeconds(11));
+    assertThat(cluster.records().record().seats())
+        .contains("secondary-1")
+        .doesNotContain("secondary-2");
+  }
+
+  @Test
   void aMasterWithoutARecordBeginsNoLogDuringAPause() {
     ManagedCluster cluster = new ManagedCluster(7, 1, 0, EPHEMERAL);
     cluster.orchestrator().isPaused = true;

@@ -49,4 +49,11 @@ public sealed class ArchiveException extends RuntimeException {
       return next;
     }
   }
+
+  /** A trim or an erasure has removed what a restore to some entry needs. */
+  public static final class GivenUp extends ArchiveException {
+    GivenUp(String message) {
+      super(message);
+    }
+  }
 }

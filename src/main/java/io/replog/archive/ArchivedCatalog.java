@@ -35,7 +35,7 @@ public final class ArchivedCatalog {
   /**
    * Returns the catalog of the last marker up to a sequence; empty if the log had none by then.
    *
-   * @throws ArchiveException if the archive no longer has the log of that time
+   * @throws ArchiveException.GivenUp if the archive no longer has the log of that time
    */
   public static Optional<ArchivedCatalog> at(ArchivedLog log, long last) {
     List<CatalogMarker> markers = CatalogMarker.of(log);
@@ -64,6 +64,18 @@ public final class ArchivedCatalog {
               .formatted(gaps.getFirst(), boundary - 1, gaps.getFirst().first() - 1));
     }
     return Optional.of(new ArchivedCatalog(log, entryOf(newest.get(), log)));
+  }
+
+  /** Returns the first entry with which a restore can end. Kept files may need a later one. */
+  static long earliestEnd(ArchivedLog log) {
+    try {
+      var _ = at(log, log.first());
+      return log.first();
+    } catch (ArchiveException.GivenUp needsLaterFiles) {
+      return oldestFrom(log.first(), CatalogMarker.of(log), log)
+          .orElseThrow(() -> needsLaterFiles)
+          .at();
+    }
   }
 
   /** Returns the oldest marker whose boundary is not below a sequence. */
@@ -181,8 +193,9 @@ public final class ArchivedCatalog {
     return entry;
   }
 
-  private static ArchiveException givenUp(ArchivedLog log, List<CatalogMarker> markers, long last) {
-    return new ArchiveException(
+  private static ArchiveException.GivenUp givenUp(
+      ArchivedLog log, List<CatalogMarker> markers, long last) {
+    return new ArchiveException.GivenUp(
         "the archive no longer has the kept files and the entries of a log that ends with entry "
             + last
             + oldestFrom(log.first(), markers, log)

@@ -141,6 +141,17 @@ public final class ArchivedEra {
     return candidates.getFirst();
   }
 
+  /** Names the earliest entry with which a restore can end, and its time. */
+  public String describeEarliestPoint() {
+    if (last() < log().first()) {
+      return "no point remains";
+    }
+    long sequence = ArchivedCatalog.earliestEnd(log());
+    return "the earliest point that remains is entry "
+        + sequence
+        + timeOf(sequence).map(time -> ", of " + time).orElse("");
+  }
+
   private long firstAfter(long millis, long from, List<Gap> gaps) {
     return search(from, gaps, (low, high) -> log().firstSince(millis + 1, low, high));
   }

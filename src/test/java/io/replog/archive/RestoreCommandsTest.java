@@ -15,6 +15,7 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Instant;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -75,6 +76,38 @@ class RestoreCommandsTest {
     assertThat(replog(0, "restore URL DIR --accept-data-loss --skip-lost-files"))
         .contains("Warning", "Restored entries 1 to 10");
     assertThat(directory.resolve("data/kept/" + master.catalog.files().getFirst().name())).exists();
+  }
+
+  /** Like an erasure, the trim and the pruning leave no entry before the newest boundary. */
+  @Test
+  void aPointThatIsGoneNamesTheEarliestOneThatRemains() {
+    CompactedLog master = new CompactedLog(new SourceLog(store));
+    master.addFile();
+    master.replaceLastFile();
+    long floor = master.catalog.boundary().sequence();
+    master.source.append(500, "after the step").upload();
+    master.trim(floor);
+    new ArchivedCluster(store, null).prune(false, store::delete);
+    ArchivedEra era = new ArchivedCluster(store, null).era(null);
+    long earliest = ArchivedCatalog.earliestEnd(era.log());
+    Instant time = era.timeOf(earliest).orElseThrow();
+
+    for (String point :
+        List.of("--to-time 10", "--to-time " + time.minusMillis(1), "--to-sequence 1")) {
+      assertThat(replog(1, "restore URL DIR --accept-data-loss " + point))
+          .contains("the earliest point that remains is entry %d, of %s".formatted(earliest, time));
+    }
+    assertThat(replog(1, "restore URL DIR --to-sequence " + (earliest - 1)))
+        .contains("entry " + earliest);
+    assertThat(replog(0, "restore URL DIR --accept-data-loss --to-time " + time))
+        .contains("Restored entries 1 to");
+  }
+
+  @Test
+  void aTimeBeforeTheFirstEntryNamesThatEntry() {
+    new SourceLog(store).fill(3);
+    assertThat(replog(1, "restore URL DIR --to-time 5"))
+        .contains("the earliest point that remains is entry 1, of 1970-01-01T00:00:00.010Z");
   }
 
   @Test

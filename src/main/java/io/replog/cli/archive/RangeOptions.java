@@ -97,7 +97,7 @@ final class RangeOptions {
     long last = last(cluster, chosen);
     List<Gap> gaps = log.gaps(log.first(), last);
     Consumer<String> onBadFile = onBadFile(command);
-    ArchivedCatalog kept = ArchivedCatalog.at(log, last).orElse(null);
+    ArchivedCatalog kept = catalogAt(last, chosen);
     long first =
         kept == null
             ? first(log, last, gaps)
@@ -144,6 +144,18 @@ final class RangeOptions {
     return new Restore(log, start, last, hash, onBadFile);
   }
 
+  private @Nullable ArchivedCatalog catalogAt(long last, ArchivedEra chosen) {
+    try {
+      return ArchivedCatalog.at(chosen.log(), last).orElse(null);
+    } catch (ArchiveException.GivenUp e) {
+      if (toTime == null) {
+        throw e;
+      }
+      throw new CommandFailedException(
+          "the archive no longer has the log of that time; " + chosen.describeEarliestPoint());
+    }
+  }
+
   private Consumer<String> onBadFile(ReplogCommand command) {
     Set<String> printed = new HashSet<>();
     return why -> {
@@ -177,7 +189,9 @@ final class RangeOptions {
         cluster.requireCompleteAt(time, chosen, last);
       }
       if (last < first) {
-        throw new CommandFailedException("the archive has no entry of " + time + " or earlier");
+        throw new CommandFailedException(
+            "the archive has no entry of %s or earlier; %s"
+                .formatted(time, chosen.describeEarliestPoint()));
       }
       return last;
     }
@@ -193,6 +207,11 @@ final class RangeOptions {
     }
     if (chosen.last() == 0) {
       throw new CommandFailedException("the archive has no entry yet");
+    }
+    if (toSequence != null && toSequence > 0 && toSequence < first) {
+      throw new CommandFailedException(
+          "the archive no longer has entry %d; %s"
+              .formatted(toSequence, chosen.describeEarliestPoint()));
     }
     return toSequence == null
         ? chosen.last()

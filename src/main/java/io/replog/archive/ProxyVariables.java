@@ -2,8 +2,9 @@ package io.replog.archive;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.netty.handler.ipfilter.IpFilterRuleType;
+import io.netty.handler.ipfilter.IpSubnetFilterRule;
 import java.io.IOException;
-import java.math.BigInteger;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.Proxy;
@@ -102,12 +103,13 @@ final class ProxyVariables extends ProxySelector {
 
   private static boolean isInNetwork(String host, String[] addressAndBits) {
     try {
-      byte[] address = InetAddress.ofLiteral(host).getAddress();
-      byte[] network = InetAddress.ofLiteral(addressAndBits[0]).getAddress();
-      int hostBits =
-          addressAndBits.length == 1 ? 0 : 8 * network.length - Integer.parseInt(addressAndBits[1]);
-      return address.length == network.length
-          && new BigInteger(1, address).xor(new BigInteger(1, network)).bitLength() <= hostBits;
+      InetAddress network = InetAddress.ofLiteral(addressAndBits[0]);
+      int bits =
+          addressAndBits.length == 1
+              ? 8 * network.getAddress().length
+              : Integer.parseInt(addressAndBits[1]);
+      return new IpSubnetFilterRule(network, bits, IpFilterRuleType.ACCEPT)
+          .matches(new InetSocketAddress(InetAddress.ofLiteral(host), 0));
     } catch (IllegalArgumentException notAddresses) {
       return false;
     }

@@ -15,6 +15,7 @@ import static io.replog.config.SettingType.urlOrUrls;
 import static io.replog.config.SettingType.urls;
 import static java.time.Duration.ofHours;
 
+import io.micronaut.core.naming.NameUtils;
 import io.replog.config.Flag.Scope;
 import io.replog.core.WriteConcern;
 import java.net.URI;
@@ -301,7 +302,7 @@ public record Property<T>(
 
   /** The system properties that set this property. The documentation names the first one. */
   public List<String> systemProperties() {
-    return Stream.of(name, SettingType.camelCase(name)).distinct().toList();
+    return Stream.of(name, NameUtils.camelCase(name)).distinct().toList();
   }
 
   /**

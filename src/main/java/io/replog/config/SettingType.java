@@ -404,17 +404,4 @@ public record SettingType<T>(String allowed, Function<String, Optional<T>> reade
     }
     return Optional.of(List.copyOf(values));
   }
-
-  /** Converts {@code request-timeout} to {@code requestTimeout}. */
-  static String camelCase(String name) {
-    StringBuilder camel = new StringBuilder();
-    for (int i = 0; i < name.length(); i++) {
-      char c = name.charAt(i);
-      boolean afterHyphen = i > 0 && name.charAt(i - 1) == '-';
-      if (c != '-') {
-        camel.append(afterHyphen ? Character.toUpperCase(c) : c);
-      }
-    }
-    return camel.toString();
-  }
 }

@@ -52,6 +52,9 @@ class ProxyVariablesTest {
           192.0.2.7            | 192.0.2.0/29           | true
           192.0.2.8            | 192.0.2.0/29,::/0      | false
           [::1]:9000           | ::1                    | true
+          [fd12::1]            | fd00::/8               | true
+          [ff02::1]            | fd00::/8,0.0.0.0/0     | false
+          192.0.2.7            | 192.0.2.7/33,a.b/8     | false
           """)
   void noProxyExemptsDomainsAddressesAndNetworks(String server, String exempt, boolean isDirect) {
     var proxies = new ProxyVariables(Map.of("HTTPS_PROXY", "me:pw@gate:1", "NO_PROXY", exempt));

@@ -1,6 +1,7 @@
 package io.replog.chart;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.marcnuri.helm.Helm;
 import java.io.IOException;
@@ -53,6 +54,19 @@ class ChartPlatformsTest {
         {apiVersion: v2, name: parent, version: 1.0.0,
          dependencies: [{name: replog, version: '*', condition: replog.enabled, tags: [log]}]}
         """);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"v1.28.5", "v1.28.5-gke.1217000", "v1.28.5-eks-5e0fdde", "v1.34.0+k3s1"})
+  void theChartAcceptsAKubernetesThatReplacesCompletedPods(String version) {
+    assertThat(Chart.helm().template().withKubeVersion(version).call()).contains("StatefulSet");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"v1.27.16", "v1.28.4", "v1.28.4-eks-8cb36c9"})
+  void theChartRefusesAnOlderKubernetes(String version) {
+    assertThatThrownBy(Chart.helm().template().withKubeVersion(version)::call)
+        .hasMessageContaining("requires kubeVersion");
   }
 
   @Test

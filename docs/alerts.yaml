@@ -12,7 +12,7 @@ groups:
           severity: warning
         annotations:
           summary: The disk of {{ $labels.instance }} fills up
-          description: Less than 10 % of its room, or less than 256 MiB, is free, and a full disk refuses appends. Or a master's emptyDir has less than 20 % free after its backfill, and Kubernetes may evict it at 15 %.
+          description: Less than 10 % of its room, or less than 256 MiB, is free, and a full disk refuses appends. Or a master's emptyDir has less than 20 % free after its backfill, of the machine's disk or of its limit for ephemeral-storage, and Kubernetes may soon evict it.
           runbook: docs/operate/troubleshooting.md#a-disk-is-full
       - alert: ReplogNotWritable
         expr: (sum(replog_writable) or vector(0)) < 1

@@ -75,7 +75,7 @@ spec:
             {{- $routing | nindent 12 }}
           annotations:
             summary: The disk of {{ "{{ $labels.pod }}" }}{{ "{{ $labels.persistentvolumeclaim }}" }} fills up
-            description: Less than 10 % of its room, or less than 256 MiB, is free, and a full disk refuses appends. Or a master's emptyDir has less than 20 % free after its backfill, and Kubernetes may evict it at 15 %.
+            description: Less than 10 % of its room, or less than 256 MiB, is free, and a full disk refuses appends. Or a master's emptyDir has less than 20 % free after its backfill, of the machine's disk or of its limit for ephemeral-storage, and Kubernetes may soon evict it.
             {{- include "replog.runbook" (list $ "docs/operate/troubleshooting.md#a-disk-is-full") | nindent 12 }}
         - alert: ReplogNotWritable
           expr: (sum(replog_writable{ {{- $nodes }}}) or vector(0)) < 1

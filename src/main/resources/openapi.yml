@@ -2438,7 +2438,7 @@ components:
             otherBytes: {type: integer, format: int64, description: The size of all other files on the file system. Absent if it is unknown}
             freeBytes: {type: integer, format: int64, description: Absent if the file system does not tell}
             reserveBytes: {type: integer, format: int64, description: The part of the free space that is kept for deletions of streams. Absent without a reserve}
-            evictionBytes: {type: integer, format: int64, description: The free space below which Kubernetes may evict this master. Absent unless its disk is an emptyDir}
+            evictionBytes: {type: integer, format: int64, description: "The free space below which Kubernetes may evict this master. Absent unless its disk is an emptyDir. If the pod's limit for ephemeral-storage is nearer, this and freeBytes refer to that limit"}
             oldest:
               type: object
               description: Why the oldest entry is still on the disk. Only the active master reports it

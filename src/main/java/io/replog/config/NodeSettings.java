@@ -416,8 +416,8 @@ public record NodeSettings(
           @Doc(
               "The limit for `ephemeral-storage` of a master whose disk is an emptyDir, in bytes. A"
                   + " standby is not ready before it has all kept files unless they fit, and leave"
-                  + " 15 % of the file system free. Default: no emptyDir. 0 is an emptyDir without"
-                  + " a limit. The Helm chart sets it.")
+                  + " 15 % of the file system free. `status` warns at 80 % of the limit. Default:"
+                  + " no emptyDir. 0 is an emptyDir without a limit. The Helm chart sets it.")
           @Nullable Long ephemeralStorage,
       @Setting(name = "kubernetes.exit-zero", byDefault = "false")
           @Doc(

@@ -14,7 +14,8 @@ public interface StorageApi {
    * @param logBytes the size of the log's segments
    * @param keptBytes the size of the kept files that this disk has
    * @param otherBytes the size of all other files on the file system; 0 if it does not tell
-   * @param freeBytes null if the file system does not tell
+   * @param freeBytes null if the file system does not tell. Where the limit of a pod is nearer,
+   *     this and {@code evictionBytes} refer to that limit, and {@code otherBytes} is 0
    * @param evictionBytes the free space below which the kubelet may evict this node, or 0
    * @param oldest null unless this node is the active master and has applied its retention
    * @param leftBehind empty unless this node is the active master

@@ -29,6 +29,7 @@ public final class DiskSpace {
 
   private final LocalLog localLog;
   private boolean isOnEmptyDir;
+  private volatile long podLimitBytes = Long.MAX_VALUE;
   private volatile long shownEvictionBytes;
   private volatile @Nullable Disk own;
   private volatile List<Disk> secondaries = List.of();
@@ -83,8 +84,14 @@ public final class DiskSpace {
     }
   }
 
-  public void setOnEmptyDir(boolean isOnEmptyDir) {
+  /**
+   * Tells the node that the kubelet may evict it for its disk.
+   *
+   * @param limitBytes the pod's limit for ephemeral storage; {@code Long.MAX_VALUE} for none
+   */
+  public void setOnEmptyDir(boolean isOnEmptyDir, long limitBytes) {
     this.isOnEmptyDir = isOnEmptyDir;
+    podLimitBytes = isOnEmptyDir ? limitBytes : Long.MAX_VALUE;
   }
 
   /**
@@ -164,12 +171,31 @@ public final class DiskSpace {
     leftBehind = absent;
   }
 
-  /** Answers {@link StorageApi#storage}. */
+  /**
+   * Answers {@link StorageApi#storage}. A pod's limit counts as a disk of that size, which is shown
+   * if it is nearer to a warning than the file system. Its last 15 % are for what the kubelet
+   * counts besides: the node's small files, {@code /tmp} and the log output.
+   */
   public StorageApi.Usage usage(long keptBytes) {
     long logBytes = segmentBytesAfter(0);
+    Long free = measuredBytes;
+    long eviction = shownEvictionBytes;
     long otherBytes = Math.max(0, occupiedBytes - logBytes - keptBytes);
+    if (podLimitBytes != Long.MAX_VALUE) {
+      long freeInPod = Math.max(0, podLimitBytes - logBytes - keptBytes);
+      long evictionInPod = podLimitBytes / 100 * EVICTION_PERCENT;
+      if (free == null || untilWarning(freeInPod, evictionInPod) < untilWarning(free, eviction)) {
+        return new StorageApi.Usage(
+            logBytes, keptBytes, 0, freeInPod, evictionInPod, oldest, leftBehind);
+      }
+    }
     return new StorageApi.Usage(
-        logBytes, keptBytes, otherBytes, measuredBytes, shownEvictionBytes, oldest, leftBehind);
+        logBytes, keptBytes, otherBytes, free, eviction, oldest, leftBehind);
+  }
+
+  /** The problem in {@code status} and the alert {@code ReplogDiskFillsUp} begin below 0. */
+  private static long untilWarning(long freeBytes, long evictionBytes) {
+    return freeBytes - evictionBytes / 3 * 4;
   }
 
   /** Returns whether a file that the node can do without stays well clear of the reserve. */

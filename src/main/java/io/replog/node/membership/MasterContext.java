@@ -90,7 +90,7 @@ public final class MasterContext {
     this.environment = environment;
     this.keys = keys;
     this.equivocationDetector = equivocationDetector;
-    localLog.space().setOnEmptyDir(environment.isOnEmptyDir());
+    localLog.space().setOnEmptyDir(environment.isOnEmptyDir(), environment.diskLimitBytes());
     this.desired = new DesiredMembers(environment, loop, localLog::state);
     this.ownership = new Ownership(config.home(), localLog.disk(), localLog::state);
     this.missingSecondaries = new MissingSecondaries(this, loop.nanoTime());

@@ -193,6 +193,34 @@ class BackfillTest extends BackfillRun {
     grow(1); // kind and minikube never evict, so the writes go on
   }
 
+  /** The rule for {@code status} and the alert warn below four thirds of the eviction's bytes. */
+  @Test
+  void theFiguresOfAnEmptyDirWarnAtFourFifthsOfThePodsLimitOrOfTheDisk() {
+    isStandbyOnEmptyDir = true;
+    standbysLimit = 200_000;
+    create(2);
+    second.disk().setCapacity(100_000_000);
+    run.start();
+    run.pass(Duration.ofSeconds(1));
+    var usage = second.node().storage();
+    assertThat(usage.freeBytes()).isEqualTo(200_000 - usage.logBytes()).isGreaterThan(40_000);
+    assertThat(usage.evictionBytes()).isEqualTo(30_000);
+
+    second.disk().setOtherBytes(81_000_000);
+    run.pass(Duration.ofSeconds(1));
+    assertThat(second.node().storage().freeBytes()).isBetween(18_000_000L, 19_000_000L);
+    assertThat(second.node().storage().evictionBytes()).isEqualTo(15_000_000);
+
+    second.disk().setOtherBytes(0);
+    for (int i = 0; i < 300 && usage.logBytes() <= 200_000; i++) {
+      grow(1); // the limit refuses no write
+      usage = second.node().storage();
+      assertThat(usage.freeBytes() < usage.evictionBytes() / 3 * 4)
+          .isEqualTo(usage.logBytes() > 160_000);
+    }
+    assertThat(usage.freeBytes()).isZero();
+  }
+
   @Test
   void aSecondarysReportCountsForAMinuteAndAReadyStandbyStaysReady() {
     compacted(2);

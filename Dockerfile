@@ -1,13 +1,14 @@
 # The image runs a replog node or any other replog command. Build it with: docker build -t replog .
 ARG JAVA=25
 
-FROM maven:3-eclipse-temurin-${JAVA}-noble AS build
+# The tag sets the versions of Maven and Java, so the Enforcer does not check them.
+FROM maven:3.10-eclipse-temurin-${JAVA}-noble AS build
 WORKDIR /build
 # Download the libraries first: Docker repeats this step only when pom.xml changes.
 COPY pom.xml ./
-RUN mvn -B -ntp -Dmaven.test.skip=true package
+RUN mvn -B -ntp -Denforcer.skip -Dmaven.test.skip=true package
 COPY src/main ./src/main
-RUN mvn -B -ntp -Dmaven.test.skip=true package
+RUN mvn -B -ntp -Denforcer.skip -Dmaven.test.skip=true package
 
 FROM eclipse-temurin:${JAVA}-jre-noble
 # A numeric user id, because runAsNonRoot in Kubernetes cannot check a user name.

@@ -612,19 +612,24 @@
 
     <plugins>
       <plugin>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <version>3.2.0</version>
-        <!-- at plugin level, so that it also applies to goals started from the command line -->
-        <configuration>
-          <version>[25,)</version>
-          <!-- always select a toolchain, so that programs that the build starts also come from that JDK, not from the PATH -->
-          <useJdk>Never</useJdk>
-        </configuration>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>3.6.1</version>
         <executions>
           <execution>
+            <id>tools</id>
             <goals>
-              <goal>select-jdk-toolchain</goal>
+              <goal>enforce</goal>
             </goals>
+            <configuration>
+              <rules>
+                <requireMavenVersion>
+                  <version>3.10</version>
+                </requireMavenVersion>
+                <requireJavaVersion>
+                  <version>25</version>
+                </requireJavaVersion>
+              </rules>
+            </configuration>
           </execution>
         </executions>
       </plugin>
@@ -855,8 +860,6 @@
         </executions>
       </plugin>
 
-      <!-- google-java-format parses sources with the compiler of its own JVM. It runs in the toolchain's JDK, because
-           Maven's JVM may not support the language level of these sources. -->
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
         <version>3.9.0</version>
@@ -929,7 +932,7 @@
               <goal>exec</goal>
             </goals>
             <configuration>
-              <executable>java</executable>
+              <executable>${java.home}/bin/java</executable>
               <arguments>
                 <argument>${project.basedir}/src/build/KnownVulnerabilities.java</argument>
                 <argument>${project.build.directory}/bom.json</argument>
@@ -944,7 +947,7 @@
               <goal>exec</goal>
             </goals>
             <configuration>
-              <executable>java</executable>
+              <executable>${java.home}/bin/java</executable>
               <arguments>
                 <argument>-XX:TieredStopAtLevel=1</argument>
                 <argument>--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</argument>
@@ -1031,7 +1034,7 @@
                   <goal>exec</goal>
                 </goals>
                 <configuration>
-                  <executable>javac</executable>
+                  <executable>${java.home}/bin/javac</executable>
                   <classpathScope>test</classpathScope>
                   <commandlineArgs>-proc:full -processor org.openjdk.jmh.generators.BenchmarkProcessor -d ${project.build.directory}/jmh -cp %classpath ${project.basedir}/src/jmh/java/io/replog/core/CoreBenchmark.java ${project.basedir}/src/jmh/java/io/replog/http/read/JsonBenchmark.java</commandlineArgs>
                 </configuration>
@@ -1043,7 +1046,7 @@
                   <goal>exec</goal>
                 </goals>
                 <configuration>
-                  <executable>java</executable>
+                  <executable>${java.home}/bin/java</executable>
                   <classpathScope>test</classpathScope>
                   <commandlineArgs>-cp ${project.build.directory}/jmh${path.separator}%classpath org.openjdk.jmh.Main ${jmh}</commandlineArgs>
                 </configuration>
@@ -1202,7 +1205,6 @@
         <plugins>
           <plugin>
             <artifactId>maven-enforcer-plugin</artifactId>
-            <version>3.6.1</version>
             <executions>
               <execution>
                 <goals>

@@ -18,7 +18,7 @@ check_lint() {
   rm -rf target/error-prone # Maven would skip the sources that it has seen
   mkdir -p target/classes target/test-classes # javac warns of a class path that does not exist yet
   start_in_background 0 lint_sources
-  step '  compile' env -u JAVA25_HOME mvn -B -ntp test-compile && step '  Error Prone, tests' error_prone test || code=1
+  step '  compile' maven test-compile && step '  Error Prone, tests' error_prone test || code=1
   step '  modules' modules || code=1
   await_background || code=1
   return $code
@@ -42,10 +42,10 @@ error_prone() { maven -Pslow "compiler:testCompile@error-prone-$1"; }
 # Compiles the artifacts that have a pom of their own, with their tests.
 modules() { maven -q -f client test-compile && maven -q -f testcontainers test-compile; }
 
-# The README's command, on whichever Java this machine's Maven runs.
+# The README's command.
 check_verify() {
   local code=0
-  env -u JAVA25_HOME mvn verify || code=$?
+  mvn verify || code=$?
   # shellcheck disable=SC2034 # for needs.sh
   prepared['jar']=$code
   report verify surefire: failsafe: && return $code
@@ -94,7 +94,7 @@ process_tests() { # OPTION...
 java_in_own_session() {
   local command=$PWD/target/own-session/bin/java
   mkdir -p "${command%/*}" &&
-    printf '#!/usr/bin/env bash\nJAVA_HOME=%q exec setsid -w %q "$@"\n' "$JAVA25_HOME" "$JAVA25_HOME/bin/java" >"$command" &&
+    printf '#!/usr/bin/env bash\nexec env -u JAVA_HOME setsid -w %q "$@"\n' "${JAVA_HOME:+$JAVA_HOME/bin/}java" >"$command" &&
     chmod +x "$command" && echo "$command"
 }
 
@@ -103,7 +103,7 @@ check_models() {
 }
 
 check_benchmarks() (
-  export REPLOG_JAVA_HOME=$JAVA25_HOME REPLOG_COLLECT_CLASSES=false
+  export REPLOG_COLLECT_CLASSES=false
   briefly=(--turns 3 --seconds 0.5 --warm-up 1)
   maven -Pjmh -Dmaven.test.skip=true '-Djmh=.* -foe true -f 1 -wi 0 -i 1 -r 100ms' process-classes &&
     bench/appends --only one --no-peers --beside . "${briefly[@]}" &&
@@ -126,7 +126,7 @@ release_files() (
   PATH=$E2E_HELM4:$PATH
   version=${image#*:} published=registry.example/account/replog
   maven -q -f client package && src/build/package "$version" $published account/replog &&
-    JAVA_HOME=$JAVA25_HOME src/build/try-release "$version" $published
+    src/build/try-release "$version" $published
 )
 
 check_compose() {

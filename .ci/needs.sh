@@ -1,7 +1,7 @@
 # Installs and builds what the parts need. .ci/run reads this file, and sets the variables that it uses.
 # shellcheck shell=bash disable=SC2154
 
-readonly needed_java=25 image=replog:0.12.0
+readonly image=replog:0.12.0
 last_release=$(tail -n 1 src/build/releases | cut -d' ' -f1)
 adapter='' is_cluster_up=''
 declare -A prepared # the exit code, by need
@@ -47,28 +47,12 @@ install() {
   as_root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends "$@"
 }
 
-# Finds a JDK for Maven's toolchains plugin, which does not search all of these directories itself.
-has_jdk() {
-  local home version
-  for home in "${JAVA_HOME:-}" /usr/lib/jvm/* /opt/*jdk* /opt/java/* \
-    "${HOME:-/nonexistent}"/.sdkman/candidates/java/*; do
-    [ -x "$home/bin/javac" ] || continue
-    version=$("$home/bin/javac" -version 2>&1)
-    version=${version#javac }
-    [ "${version%%[!0-9]*}" -ge "$needed_java" ] || continue
-    echo "ci: JDK $version"
-    export JAVA25_HOME=$home
-    return 0
-  done
-  return 1
-}
-
 # .ci/run itself needs these.
 install_basics() { { command -v git && command -v python3; } >/dev/null || install git python3; }
 
 install_tools() { # PART...
   local name need tool all='' missing=()
-  local tools=(mvn:maven curl openssl gcc mkfs.ext4:e2fsprogs) packages=(libc6-dev) required=()
+  local tools=(curl openssl gcc mkfs.ext4:e2fsprogs) packages=(libc6-dev) required=(mvn)
   # SystemErrorTest needs the translated messages of the C library. Ubuntu has no libc-l10n.
   grep -qsx ID=ubuntu /etc/os-release || packages+=(libc-l10n)
   for name; do all+=" ${needs[$name]} "; done
@@ -100,10 +84,6 @@ install_tools() { # PART...
   if [[ $all == *' browser '* ]] && ! command -v chromium-headless-shell >/dev/null; then
     install chromium-headless-shell || echo 'ci: no headless shell: the pages are tested in the whole Chromium, which is slower'
   fi
-  has_jdk || { install "openjdk-$needed_java-jdk-headless" && has_jdk; } || {
-    echo "ci: needs a JDK $needed_java: install one, or name it with JAVA_HOME" >&2
-    return 1
-  }
   for tool in "${required[@]}"; do
     command -v "$tool" >/dev/null || { echo "ci: needs $tool; without it, some checks would be skipped" >&2 && return 1; }
   done
@@ -125,12 +105,11 @@ prepare() { # PART...
   done
 }
 
-# With resumable downloads, two runs of Maven 3.8 would write to the same temporary file.
-maven() { JAVA_HOME=$JAVA25_HOME mvn -B -ntp -Daether.connector.resumeDownloads=false "$@"; }
+maven() { mvn -B -ntp "$@"; }
 
 prepare_jar() { maven -DskipTests package; }
 
-prepare_releases() { JAVA_HOME=$JAVA25_HOME src/build/released-jars; }
+prepare_releases() { src/build/released-jars; }
 
 # Some parts test the last commit, but their result is recorded for the files of the checkout.
 prepare_commit() {
@@ -165,7 +144,7 @@ stop_cluster() {
 
 # Loads an image that has the jar of the last release.
 prepare_released-image() {
-  JAVA_HOME=$JAVA25_HOME src/build/released-jars "$last_release" || return
+  src/build/released-jars "$last_release" || return
   mkdir -p target/released-image && cp "target/released/$last_release.jar" target/released-image/previous.jar || return
   printf 'FROM %s\nCOPY previous.jar /opt/replog/replog.jar\n' $image >target/released-image/Dockerfile
   timeout 900 "$adapter" build target/released-image replog:released && timeout 600 "$adapter" load replog:released

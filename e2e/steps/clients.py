@@ -31,11 +31,10 @@ def libraries(address: str) -> Iterator[Callable[[], int]]:
     """Runs the programs of e2e/clients. The function checks that all go on, and returns the number of their appends."""
     if not (PACKAGES.exists() and JAR.exists()):
         raise Skipped("needs target/replog.jar, and the packages that src/build/outside-clients installs")
-    java = os.path.join(os.environ["JAVA25_HOME"], "bin", "java") if "JAVA25_HOME" in os.environ else "java"
     commands = {
         "Python": [f"{PACKAGES}/venv/bin/python", f"{PROGRAMS}/python_client.py"],
         "TypeScript": ["node", "--input-type=module", "--eval", (PROGRAMS / "typescript-client.js").read_text()],
-        "Java": [java, "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", str(JAR), f"{PROGRAMS}/JavaClient.java"]}
+        "Java": ["java", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", str(JAR), f"{PROGRAMS}/JavaClient.java"]}
     running: dict[str, subprocess.Popen[bytes]] = {}
 
     def numbers(name: str, word: str) -> list[int]:

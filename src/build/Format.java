@@ -7,7 +7,7 @@ import java.util.List;
 
 /**
  * Formats all Java sources in the given directories, or checks their format: {@code Format
- * check|apply DIR...}. The build runs this class with the JDK that compiles the sources.
+ * check|apply DIR...}.
  */
 final class Format {
   public static void main(String[] args) throws Exception {

@@ -1,12 +1,13 @@
 # The image of `skaffold dev`. It has a compiler, and its node restarts with new classes in the same container.
 ARG JAVA=25
 
-FROM maven:3-eclipse-temurin-${JAVA}-noble AS libraries
+# The tag sets the versions of Maven and Java, so the Enforcer does not check them.
+FROM maven:3.10-eclipse-temurin-${JAVA}-noble AS libraries
 WORKDIR /build
 COPY pom.xml ./
 # Without sources, the jar contains only the libraries.
-RUN mvn -B -ntp -Dmaven.test.skip=true package
-RUN mvn -B -ntp -Dmaven.test.skip=true -Pprocessors dependency:copy-dependencies -DincludeScope=compile
+RUN mvn -B -ntp -Denforcer.skip -Dmaven.test.skip=true package
+RUN mvn -B -ntp -Denforcer.skip -Dmaven.test.skip=true -Pprocessors dependency:copy-dependencies -DincludeScope=compile
 
 FROM eclipse-temurin:${JAVA}-jdk-noble
 ENV DEV_CLASSES=/scratch/classes \

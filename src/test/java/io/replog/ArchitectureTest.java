@@ -121,20 +121,6 @@ class ArchitectureTest {
   /** The client uses only the HTTP API, like any user's program. It can also verify receipts. */
   @ArchTest static final ArchRule clientKnowsOnlyTheApi = mayUse("client", "evidence", "tls");
 
-  /** On Java 21, these waits pin a virtual thread to its carrier. */
-  @ArchTest
-  static final ArchRule noWaitOfTheClientPinsAThread =
-      noClasses()
-          .that()
-          .resideInAnyPackage("io.replog.client", "io.replog.json", "io.replog.tls")
-          .should()
-          .callMethodWhere(
-              DescribedPredicate.describe(
-                  "Object.wait or Thread.join",
-                  call ->
-                      call.getName().equals("wait")
-                          || call.getTarget().getFullName().startsWith("java.lang.Thread.join")));
-
   /** Since JDK 26, that timeout also ends a long read and a tail. */
   @ArchTest
   static final ArchRule noRequestOfTheClientHasTheTimeoutOfTheJdk =

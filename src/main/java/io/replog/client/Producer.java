@@ -37,7 +37,6 @@ public final class Producer<T, R> implements AutoCloseable {
   /** The memory of an item beside its content. It also limits a batch to 8,192 items. */
   private static final int ITEM_BYTES = 64;
 
-  // On Java 21, Object.wait and Thread.join would pin a virtual thread to its carrier.
   private final Lock lock = new ReentrantLock();
   private final Condition changed = lock.newCondition();
   private final CountDownLatch ended = new CountDownLatch(1);

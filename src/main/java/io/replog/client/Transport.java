@@ -293,8 +293,7 @@ final class Transport implements AutoCloseable {
   /** Runs a short task after a time, unless the caller completes the result before. */
   static CompletableFuture<Boolean> after(long millis, Runnable task) {
     var timer = new CompletableFuture<Boolean>().orTimeout(millis, TimeUnit.MILLISECONDS);
-    @SuppressWarnings("UnnamedVariable") // the client also compiles for Java 21
-    var unused =
+    var _ =
         timer.exceptionally(
             timeout -> {
               task.run();

@@ -96,7 +96,7 @@ final class WorkerThread {
   void drain(Duration grace) throws InterruptedException {
     long startNanos = System.nanoTime();
     while (advanceDrain(grace, startNanos)) {
-      Thread.sleep(CHECK_MILLIS); // on Java 21, a wait in the monitor would pin a virtual thread
+      Thread.sleep(CHECK_MILLIS);
     }
   }
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Compiles the client as {@code client/pom.xml} does, for Java 21 and with its few dependencies,
+ * Compiles the client as {@code client/pom.xml} does, for Java 25 and with its few dependencies,
  * and runs the example of its page.
  */
 @Tag("slow")
@@ -57,7 +57,7 @@ class ClientExampleTest {
 
   private static void compile(List<String> arguments) {
     String[] all =
-        Stream.concat(Stream.of("-proc:none", "--release", "21"), arguments.stream())
+        Stream.concat(Stream.of("-proc:none", "--release", "25"), arguments.stream())
             .toArray(String[]::new);
     assertThat(ToolProvider.getSystemJavaCompiler().run(null, null, System.err, all)).isZero();
   }

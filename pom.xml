@@ -77,7 +77,6 @@
     <!-- `mvn -Plint validate` checks the format of the sources and the libraries; `mvn -Pformat validate` formats -->
     <format.phase>none</format.phase>
     <format.action>check</format.action>
-    <sbom.phase>none</sbom.phase>
 
     <errorprone.args>-XepDisableWarningsInGeneratedCode -XepOpt:NullAway:AnnotatedPackages=io.replog -XepOpt:NullAway:JSpecifyMode=true</errorprone.args>
   </properties>
@@ -86,7 +85,7 @@
        module that is not published. -->
   <dependencyManagement>
     <dependencies>
-      <!-- Overrides versions of the BOMs below that have known vulnerabilities: src/build/known-vulnerabilities.txt -->
+      <!-- Overrides versions of the BOMs below that have known vulnerabilities: see the profile `lint` -->
       <dependency>
         <groupId>io.netty</groupId>
         <artifactId>netty-bom</artifactId>
@@ -899,47 +898,11 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Writes the SBOM of the jar, target/bom.json. Must precede the plugin that checks it for vulnerable libraries. -->
-      <plugin>
-        <groupId>org.cyclonedx</groupId>
-        <artifactId>cyclonedx-maven-plugin</artifactId>
-        <version>2.9.1</version>
-        <executions>
-          <execution>
-            <phase>${sbom.phase}</phase>
-            <goals>
-              <goal>makeBom</goal>
-            </goals>
-            <configuration>
-              <includeTestScope>false</includeTestScope>
-              <includeProvidedScope>false</includeProvidedScope>
-              <outputFormat>json</outputFormat>
-              <outputName>bom</outputName>
-              <skipNotDeployed>false</skipNotDeployed>
-            </configuration>
-          </execution>
-        </executions>
-      </plugin>
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <version>3.6.2</version>
         <executions>
-          <execution>
-            <id>known-vulnerabilities</id>
-            <phase>${sbom.phase}</phase>
-            <goals>
-              <goal>exec</goal>
-            </goals>
-            <configuration>
-              <executable>${java.home}/bin/java</executable>
-              <arguments>
-                <argument>${project.basedir}/src/build/KnownVulnerabilities.java</argument>
-                <argument>${project.build.directory}/bom.json</argument>
-                <argument>${project.basedir}/src/build/known-vulnerabilities.txt</argument>
-              </arguments>
-            </configuration>
-          </execution>
           <execution>
             <id>format</id>
             <phase>${format.phase}</phase>
@@ -974,8 +937,84 @@
       <id>lint</id>
       <properties>
         <format.phase>validate</format.phase>
-        <sbom.phase>validate</sbom.phase>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <artifactId>maven-enforcer-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>known-vulnerabilities</id>
+                <goals>
+                  <goal>enforce</goal>
+                </goals>
+                <configuration>
+                  <rules>
+                    <!-- Add the findings of the OSV scan (docs/internals/releasing.md), so that no later build has them again. -->
+                    <bannedDependencies>
+                      <message>A library has a known vulnerability. Set a newer version in pom.xml.</message>
+                      <excludes>
+                        <exclude>ch.qos.logback:logback-classic:(,1.6.5)</exclude> <!-- CVE-2026-19880 CVE-2026-104721 CVE-2026-13006 -->
+                        <exclude>ch.qos.logback:logback-core:(,1.5.35)</exclude> <!-- CVE-2026-13006 CVE-2026-1225 -->
+                        <exclude>com.fasterxml.jackson.core:jackson-core:[2.21,2.21.6)</exclude> <!-- CVE-2026-68498 -->
+                        <exclude>com.fasterxml.jackson.core:jackson-databind:[2.19,2.21.10)</exclude> <!-- advisories in the OSV database -->
+                        <exclude>com.google.protobuf:protobuf-java:(,3.25.5)</exclude> <!-- CVE-2024-7254 -->
+                        <exclude>com.squareup.okio:okio:(,3.4.0)</exclude> <!-- CVE-2023-3635 -->
+                        <exclude>com.squareup.okio:okio-jvm:(,3.4.0)</exclude> <!-- CVE-2023-3635 -->
+                        <exclude>io.micrometer:micrometer-core:(,1.16.7)</exclude> <!-- CVE-2026-59295 CVE-2026-59296 CVE-2026-40984 -->
+                        <exclude>io.micronaut:micronaut-context:[4.0,4.10.22)</exclude> <!-- CVE-2026-44241 -->
+                        <exclude>io.micronaut:micronaut-http-server:[4.0,4.10.17)</exclude> <!-- CVE-2026-33012 -->
+                        <exclude>io.netty:netty-codec-http:[4.2.0,4.2.18)</exclude> <!-- CVE-2026-89044 CVE-2026-59903 CVE-2026-50020 -->
+                        <exclude>io.netty:netty-codec-http2:[4.2.0,4.2.15)</exclude> <!-- CVE-2026-50560 CVE-2026-47244 -->
+                        <exclude>io.netty:netty-handler:[4.2.0,4.2.15)</exclude> <!-- CVE-2026-50010 CVE-2026-45416 CVE-2026-44249 -->
+                        <exclude>io.netty:netty-handler-proxy:[4.2.0,4.2.13)</exclude> <!-- CVE-2026-42578 -->
+                        <exclude>io.opentelemetry:opentelemetry-api:(,1.62.0)</exclude> <!-- CVE-2026-45292 -->
+                        <exclude>io.projectreactor:reactor-core:(,3.8.7)</exclude> <!-- advisories in the OSV database -->
+                        <exclude>org.apache.commons:commons-lang3:[3.0,3.18.0)</exclude> <!-- CVE-2025-48924 -->
+                        <exclude>org.bitbucket.b_c:jose4j:(,0.9.6)</exclude> <!-- CVE-2024-29371 -->
+                        <exclude>org.bouncycastle:bcpkix-jdk18on:(,1.84)</exclude> <!-- CVE-2026-5588 -->
+                        <exclude>org.bouncycastle:bcprov-jdk18on:(,1.85)</exclude> <!-- CVE-2026-59650 CVE-2026-58062 CVE-2026-8763 CVE-2026-5598 -->
+                        <exclude>org.jetbrains.kotlin:kotlin-stdlib:(,1.6.0)</exclude> <!-- CVE-2022-24329 -->
+                        <exclude>org.jline:jline-reader:[3.30,3.30.17)</exclude> <!-- advisories in the OSV database -->
+                        <exclude>org.webjars:swagger-ui:(,5.32.13)</exclude> <!-- advisories of the DOMPurify in its bundle -->
+                        <exclude>org.yaml:snakeyaml:(,2.0)</exclude> <!-- CVE-2022-1471 -->
+                      </excludes>
+                    </bannedDependencies>
+                  </rules>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
+      <!-- Writes the SBOM of the jar, target/bom.json -->
+      <id>sbom</id>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.cyclonedx</groupId>
+            <artifactId>cyclonedx-maven-plugin</artifactId>
+            <version>2.9.1</version>
+            <executions>
+              <execution>
+                <phase>validate</phase>
+                <goals>
+                  <goal>makeBom</goal>
+                </goals>
+                <configuration>
+                  <includeTestScope>false</includeTestScope>
+                  <includeProvidedScope>false</includeProvidedScope>
+                  <outputFormat>json</outputFormat>
+                  <outputName>bom</outputName>
+                  <skipNotDeployed>false</skipNotDeployed>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <id>format</id>

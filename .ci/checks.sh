@@ -114,7 +114,7 @@ check_benchmarks() (
 
 check_packaging() {
   local code=0
-  step '  supply chain' maven -Psupply-chain -Dsbom.phase=validate -DskipTests verify || code=1
+  step '  supply chain' maven -Psupply-chain,sbom -DskipTests verify || code=1
   step '  files of a release' release_files || code=1
   step '  reproducible' src/build/reproducible || code=1
   step '  demo' .ci/deployments demo || code=1

@@ -51,7 +51,7 @@ jobs:
         run: |
           "$CONDA/bin/conda" create -y -q -p "$RUNNER_TEMP/helm4" --override-channels -c conda-forge "$HELM_PACKAGE"
           echo "$RUNNER_TEMP/helm4/bin" >>"$GITHUB_PATH"
-      - run: mvn -B -ntp -Plint -DskipTests package
+      - run: mvn -B -ntp -Plint,sbom -DskipTests package
       - run: mvn -B -ntp -f client package
       - name: Collect the files of the release, and try them
         env:

@@ -29,33 +29,36 @@
     <micronaut.kubernetes.version>7.0.0</micronaut.kubernetes.version>
     <jspecify.version>1.0.1</jspecify.version>
     <assertj.version>3.27.7</assertj.version>
-    <awaitility.version>4.3.0</awaitility.version>
-    <archunit.version>1.5.0</archunit.version>
-    <prometheus.version>1.4.3</prometheus.version>
+    <awaitility.version>4.4.1</awaitility.version>
+    <archunit.version>1.5.1</archunit.version>
+    <prometheus.version>1.10.0</prometheus.version>
     <opentelemetry.version>1.62.0</opentelemetry.version>
     <netty.version>4.2.22.Final</netty.version>
-    <jackson.version>2.21.10</jackson.version>
-    <micrometer.version>1.16.10</micrometer.version>
-    <reactor.version>3.8.7</reactor.version>
-    <logback.version>1.6.8</logback.version>
-    <slf4j.version>2.0.19</slf4j.version>
+    <jackson.version>2.23.1</jackson.version>
+    <micrometer.version>1.18.1</micrometer.version>
+    <reactor.version>3.9.1</reactor.version>
+    <logback.version>1.6.10</logback.version>
+    <slf4j.version>2.0.20</slf4j.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <commons-lang3.version>3.22.0</commons-lang3.version>
     <commons-io.version>2.22.0</commons-io.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <aws.version>2.59.7</aws.version>
+    <aws.version>2.61.10</aws.version>
     <jose4j.version>0.9.7</jose4j.version>
+    <snakeyaml.version>2.7</snakeyaml.version>
     <jline.version>3.30.17</jline.version>
-    <chart.js.version>4.5.1</chart.js.version>
-    <swagger-ui.version>5.32.13</swagger-ui.version>
-    <playwright.version>1.62.0</playwright.version>
-    <axe.version>4.11.0</axe.version>
-    <swagger-parser.version>2.1.48</swagger-parser.version>
+    <chart.js.version>4.6.4</chart.js.version>
+    <swagger-ui.version>5.36.0</swagger-ui.version>
+    <playwright.version>1.66.1</playwright.version>
+    <axe.version>4.11.3</axe.version>
+    <swagger-parser.version>2.1.49</swagger-parser.version>
     <errorprone.version>2.50.0</errorprone.version>
     <nullaway.version>0.14.3</nullaway.version>
     <helm-java.version>0.0.21</helm-java.version>
-    <google-java-format.version>1.35.0</google-java-format.version>
+    <google-java-format.version>1.37.0</google-java-format.version>
+    <!-- Later releases of Surefire and the Enforcer do not load in Maven 3.8, with which .ci/clusters/lab builds the image. -->
     <surefire.version>3.6.1</surefire.version>
+    <enforcer.version>3.7.0</enforcer.version>
 
     <!-- For Surefire and Failsafe. The output of passed tests is in target/*-reports/*-output.txt.
          Nodes set the TLS property themselves. The JDK reads it once, at the first handshake of a JVM. -->
@@ -100,21 +103,12 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
-      <!-- micronaut-jackson-core requires this version. It also serves an older jackson-databind -->
       <dependency>
-        <groupId>com.fasterxml.jackson.core</groupId>
-        <artifactId>jackson-annotations</artifactId>
-        <version>2.22</version>
-      </dependency>
-      <dependency>
-        <groupId>com.fasterxml.jackson.core</groupId>
-        <artifactId>jackson-core</artifactId>
+        <groupId>com.fasterxml.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
         <version>${jackson.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>com.fasterxml.jackson.core</groupId>
-        <artifactId>jackson-databind</artifactId>
-        <version>${jackson.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
       </dependency>
       <dependency>
         <groupId>io.micrometer</groupId>
@@ -488,6 +482,7 @@
     <dependency>
       <groupId>org.yaml</groupId>
       <artifactId>snakeyaml</artifactId>
+      <version>${snakeyaml.version}</version>
     </dependency>
 
     <!-- JavaScript libraries of the web pages. The build unpacks one file of chart.js and two of Swagger UI into the jar.
@@ -592,19 +587,19 @@
         </plugin>
         <plugin>
           <artifactId>maven-resources-plugin</artifactId>
-          <version>3.3.1</version>
+          <version>3.5.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-install-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-deploy-plugin</artifactId>
-          <version>3.1.4</version>
+          <version>3.2.0</version>
         </plugin>
         <plugin>
           <artifactId>maven-site-plugin</artifactId>
-          <version>3.21.0</version>
+          <version>3.22.0</version>
         </plugin>
       </plugins>
     </pluginManagement>
@@ -612,7 +607,7 @@
     <plugins>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>${enforcer.version}</version>
         <executions>
           <execution>
             <id>tools</id>
@@ -635,7 +630,7 @@
 
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
-        <version>3.14.1</version>
+        <version>3.16.0</version>
         <configuration>
           <fork>true</fork>
           <parameters>true</parameters>
@@ -730,12 +725,12 @@
 
       <plugin>
         <artifactId>maven-jar-plugin</artifactId>
-        <version>3.4.2</version>
+        <version>3.5.1</version>
       </plugin>
 
       <plugin>
         <artifactId>maven-shade-plugin</artifactId>
-        <version>3.6.1</version>
+        <version>3.6.2</version>
         <executions>
           <execution>
             <phase>package</phase>
@@ -861,7 +856,7 @@
 
       <plugin>
         <artifactId>maven-dependency-plugin</artifactId>
-        <version>3.9.0</version>
+        <version>3.11.0</version>
         <executions>
           <execution>
             <id>pages</id>
@@ -901,7 +896,7 @@
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
-        <version>3.6.2</version>
+        <version>3.8.1</version>
         <executions>
           <execution>
             <id>format</id>
@@ -996,7 +991,7 @@
           <plugin>
             <groupId>org.cyclonedx</groupId>
             <artifactId>cyclonedx-maven-plugin</artifactId>
-            <version>2.9.1</version>
+            <version>2.9.3</version>
             <executions>
               <execution>
                 <phase>validate</phase>
@@ -1280,7 +1275,7 @@
           <plugin>
             <groupId>org.codehaus.mojo</groupId>
             <artifactId>license-maven-plugin</artifactId>
-            <version>2.6.0</version>
+            <version>2.11.1</version>
             <executions>
               <execution>
                 <phase>verify</phase>

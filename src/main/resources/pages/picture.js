@@ -49,8 +49,9 @@ function facts() {
   }
   const of = lead ?? own;
   const writes = lead?.mode === 'READ_WRITE';
+  const isFailing = lead?.problems.some(({ kind, severity }) => kind === 'FAULT_INJECTED' && severity === 'CRITICAL');
   const mode = writes
-    ? h('strong', { class: 'ok' }, '● takes appends')
+    ? h('strong', { class: isFailing ? 'bad' : 'ok' }, isFailing ? '✕ appends fail: injected fault' : '● takes appends')
     : h('strong', { class: 'bad' }, `✕ read-only: ${lead ? REASONS[lead.modeReason] ?? lead.modeReason : 'no master leads'}`);
   const quorum = of.quorum;
   return [

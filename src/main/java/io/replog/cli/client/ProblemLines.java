@@ -6,11 +6,13 @@ import io.replog.client.ClusterView;
 import java.io.PrintWriter;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -23,6 +25,10 @@ final class ProblemLines {
   /** These holds name no node, but their only remedy is to start the missing ones. */
   private static final List<String> HOLDS_WITHOUT_MAJORITY =
       List.of("later entries are not committed", "the master has no majority");
+
+  /** The kinds that an injected fault of one of their nodes can cause. */
+  private static final Set<String> EFFECTS_OF_FAULTS =
+      Set.of("APPENDS_WAIT", "STORES_NOTHING", "NODE_SILENT", "NODE_SICK", "DISK_SPACE");
 
   private final List<ClusterProblem> problems = new ArrayList<>();
   private final List<String> said = new ArrayList<>();
@@ -51,8 +57,30 @@ final class ProblemLines {
         problems.add(unreached(asked, master));
       }
     }
+    problems.replaceAll(this::withFault);
     problems.sort(Comparator.comparing(one -> !one.isCritical()));
     problems.forEach(one -> said.add(one.cause() + "; " + one.remedy()));
+  }
+
+  /** Gives a problem the remedy of an injected fault that may cause it, and names that fault. */
+  private ClusterProblem withFault(ClusterProblem one) {
+    List<ClusterProblem> faults =
+        problems.stream()
+            .filter(other -> other.kind().equals("FAULT_INJECTED"))
+            .filter(fault -> !Collections.disjoint(fault.nodes(), one.nodes()))
+            .toList();
+    if (faults.isEmpty() || !EFFECTS_OF_FAULTS.contains(one.kind())) {
+      return one;
+    }
+    return new ClusterProblem(
+        one.kind(),
+        one.isCritical(),
+        one.nodes(),
+        one.summary(),
+        one.cause()
+            + faults.stream().map(fault -> "; " + fault.summary()).collect(Collectors.joining()),
+        faults.getFirst().remedy(),
+        faults.getFirst().runbook());
   }
 
   private static boolean covers(ClusterProblem one, ClusterProblem other) {

@@ -67,7 +67,13 @@ final class ClusterController {
     this.document =
         view ->
             ClusterDocument.of(
-                view, settings.appends(), node, expiry, limits, replication.oldPeers());
+                view,
+                settings.appends(),
+                node,
+                expiry,
+                limits,
+                replication.oldPeers(),
+                settings.faultsEnabled());
     this.node = node;
     this.mapper = mapper;
     this.tails = tails;

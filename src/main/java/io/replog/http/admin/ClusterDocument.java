@@ -318,7 +318,8 @@ record ClusterDocument(
       Node node,
       CertificateExpiry expiry,
       LimitMetrics limits,
-      List<String> oldPeers) {
+      List<String> oldPeers,
+      boolean areFaultsEnabled) {
     List<Equivocation> evidence = node.evidence();
     long clockOffset = node.clockOffsetMillis();
     List<ClusterView.Dropped> dropped = node.droppedSecondaries();
@@ -341,7 +342,8 @@ record ClusterDocument(
             ArchiveState.of(node),
             expiry.expiring(),
             limits.near(),
-            oldPeers);
+            oldPeers,
+            new InjectedFaults(areFaultsEnabled, node.faults(), node.initialFaults()));
     return new ClusterDocument(
         view.clusterId(),
         view.node(),

@@ -51,6 +51,7 @@ record ClusterProblem(
     OLD_PEER("replication", OldPeers.RUNBOOK),
     DIVERGED("replication", "troubleshooting.md#what-status-says"),
     STORES_NOTHING("replication", "troubleshooting.md#a-secondary-falls-behind"),
+    FAULT_INJECTED("replication", "troubleshooting.md#a-fault-is-injected"),
     LIMIT_NEAR("replication", "troubleshooting.md#a-limit-is-nearly-reached"),
     CERTIFICATE_EXPIRES("replication", "security.md#a-certificate-expires"),
     STREAM_TABLE_FULL("streams", "troubleshooting.md#a-request-to-a-stream-fails"),

@@ -47,9 +47,6 @@ import org.jspecify.annotations.Nullable;
  * step, and never says only to wait: a rule cannot know that waiting ends the state.
  */
 final class ProblemRules {
-  private static final String STALL_REMEDY =
-      "remove the node's delay if it has one. Otherwise read its log, and then restart it."
-          + " Until then, append with w=majority";
   private static final Pattern FORBIDDEN = Pattern.compile("(^|\\s)403\\b");
   private static final double MIB = 1 << 20;
   private static final int MAX_NAMES = 2;
@@ -85,7 +82,8 @@ final class ProblemRules {
       @Nullable ArchiveState archive,
       @Nullable ExpiringCertificate certificate,
       @Nullable List<LimitMetrics.Near> nearLimits,
-      List<String> oldPeers) {}
+      List<String> oldPeers,
+      InjectedFaults faults) {}
 
   private final Facts facts;
   private final ClusterView view;
@@ -103,6 +101,7 @@ final class ProblemRules {
   /** Returns the problems, the critical ones first. */
   static List<ClusterProblem> find(Facts facts) {
     ProblemRules rules = new ProblemRules(facts);
+    rules.injectedFaults();
     rules.oldPeers();
     rules.noMaster();
     rules.lostDisks();
@@ -128,6 +127,14 @@ final class ProblemRules {
     rules.certificate();
     rules.eviction();
     return rules.found.stream().sorted(Comparator.comparing(ClusterProblem::severity)).toList();
+  }
+
+  /** Only the node knows its faults, so {@code status} and the dashboard join them to effects. */
+  private void injectedFaults() {
+    ClusterProblem fault = facts.faults().problem(view.node(), leads);
+    if (fault != null) {
+      found.add(fault);
+    }
   }
 
   private void oldPeers() {
@@ -164,7 +171,9 @@ final class ProblemRules {
             "No master leads",
             Objects.requireNonNullElse(view.readOnlyDetail(), "no master has taken over yet"),
             lostVotes(Configuration::takeoverQuorum) == null
-                ? start("the nodes that are down") + ". They need the data that they had"
+                ? unlessCutOff(
+                    view.nodes().stream().map(ClusterView.Secondary::node).toList(),
+                    start("the nodes that are down") + ". They need the data that they had")
                 : start("the secondaries that are down and the master that led last")
                     + ". Only if their data is gone, run 'replog recover' on the newest copy of"
                     + " the log");
@@ -397,8 +406,20 @@ final class ProblemRules {
               silent,
               names(silent) + (silent.size() == 1 ? " does not answer" : " do not answer"),
               "%s hears nothing from %s".formatted(view.node(), String.join(", ", silent)),
-              start("each node that is down") + ". If it runs, repair its network"));
+              unlessCutOff(
+                  silent,
+                  start("each node that is down")
+                      + ". If it runs, "
+                      // a node that a fault cuts off is not asked for its problems
+                      + (facts.faults().areEnabled() ? "end its injected faults, or " : "")
+                      + "repair its network")));
     }
+  }
+
+  private String unlessCutOff(List<String> nodes, String remedy) {
+    return facts.faults().cutsOff(nodes)
+        ? "end the injected fault of " + view.node() + ", which drops its messages"
+        : remedy;
   }
 
   private void foreignLogs() {
@@ -485,7 +506,8 @@ final class ProblemRules {
     } else {
       Map<String, String> details = new TreeMap<>();
       awaited.forEach(node -> details.put(node, progress(node)));
-      found.add(Kind.APPENDS_WAIT.of(CRITICAL, awaited, summary, byNode(details), STALL_REMEDY));
+      found.add(
+          Kind.APPENDS_WAIT.of(CRITICAL, awaited, summary, byNode(details), stallRemedy(awaited)));
     }
   }
 
@@ -505,8 +527,32 @@ final class ProblemRules {
               nodes,
               names(nodes) + (nodes.size() == 1 ? " stores nothing" : " store nothing"),
               byNode(details),
-              STALL_REMEDY));
+              stallRemedy(nodes)));
     }
+  }
+
+  /** Every append waits for the master, and {@code w=majority} needs enough other voters. */
+  private String stallRemedy(List<String> stalled) {
+    if (stalled.contains(view.node())) {
+      if (facts.faults().hasDelay()) {
+        return InjectedFaults.REMEDY;
+      }
+      return facts.faults().now().delay().isPositive()
+          ? "restart " + view.node() + " without its delay (DELAY_MS or --delay)"
+          : "check the disk of " + view.node() + ", read its log, and then restart it";
+    }
+    List<String> storing =
+        secondaries(
+            one ->
+                one.voting()
+                    && !stalled.contains(one.node())
+                    && !facts.stalls().secondariesMs().containsKey(one.node())
+                    && blocking(List.of(one.node())) == null);
+    ClusterView.Quorum quorum = view.quorum();
+    return "remove the node's delay if it has one. Otherwise read its log, and then restart it"
+        + (quorum != null && 1 + storing.size() >= quorum.majority()
+            ? ". Until then, append with w=majority"
+            : "");
   }
 
   private String progress(String node) {
@@ -516,7 +562,10 @@ final class ProblemRules {
       return "it has another problem (" + known.summary() + ")";
     }
     if (node.equals(view.node())) {
-      return "it has a delay, or has not finished an fsync";
+      long delayMs = facts.faults().now().delay().toMillis();
+      return delayMs > 0
+          ? "it delays every append by " + delayMs + " ms"
+          : "it has not finished an fsync";
     }
     return stalledMs == null
         ? "it has not caught up yet"
@@ -758,7 +807,7 @@ final class ProblemRules {
     found.set(found.indexOf(problem), problem.withEffect(summary, cause));
   }
 
-  private static String names(List<String> nodes) {
+  static String names(List<String> nodes) {
     return nodes.size() > MAX_NAMES ? nodes.size() + " nodes" : String.join(" and ", nodes);
   }
 

@@ -127,8 +127,8 @@ class ClusterTest {
                 + "\"conditions\":[],"
                 + "\"problems\":[{\"kind\":\"NODE_SILENT\",\"severity\":\"WARNING\",\"nodes\":[\"http://s1:8082\"],\"summary\":\"http://s1:8082"
                 + " does not answer\",\"cause\":\"master-0 hears nothing from"
-                + " http://s1:8082\",\"remedy\":\"start each node that is down. If it runs, repair"
-                + " its network\",\"view\":\"replication\","
+                + " http://s1:8082\",\"remedy\":\"start each node that is down. If it runs, end its"
+                + " injected faults, or repair its network\",\"view\":\"replication\","
                 + "\"runbook\":\"docs/operate/troubleshooting.md#a-node-is-down\"}],"
                 + "\"storage\":{\"logBytes\":0,\"keptBytes\":0}}");
   }

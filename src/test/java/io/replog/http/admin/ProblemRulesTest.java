@@ -17,15 +17,18 @@ import io.replog.http.admin.ClusterDocument.Storage;
 import io.replog.http.admin.ClusterDocument.Streams;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.ClusterView.ReadOnlyReason;
+import io.replog.node.api.Faults;
 import io.replog.node.api.Stalls;
 import io.replog.node.api.Views;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -52,6 +55,58 @@ class ProblemRulesTest {
   private ClusterDocument.ArchiveState archive;
   private long tableBytes = 1;
   private long producerBytes;
+  private Faults initial = Faults.NONE;
+  private Faults faults = Faults.NONE;
+
+  @Test
+  void eachInjectedFaultIsAProblemButAConfiguredDelayIsNone() {
+    faults =
+        new Faults(
+            Duration.ofMillis(70), 1, false, 0.001, Set.of("s1"), true, Duration.ofSeconds(2));
+    assertThat(problems())
+        .singleElement()
+        .satisfies(
+            one -> {
+              assertThat(one.severity()).isEqualTo(ClusterProblem.Severity.CRITICAL);
+              assertThat(one.summary())
+                  .endsWith(
+                      " has an injected fault: delay 70 ms, 100 % errors, 0.1 % of messages lost,"
+                          + " cut off from s1, disk full, fsync delay 2000 ms");
+              assertThat(one.remedy()).startsWith("end the fault");
+            });
+    role = NodeRole.SECONDARY;
+    assertThat(summaries()).singleElement().asString().startsWith("WARNING");
+
+    initial = Faults.delayed(Duration.ofSeconds(5));
+    faults = initial;
+    assertThat(summaries()).isEmpty();
+  }
+
+  @Test
+  void aRemedyAdvisesAMajorityOnlyIfThatWouldNotWait() {
+    stalls = new Stalls(null, Map.of("s1", 31_000L));
+    assertThat(problems().getFirst().remedy()).endsWith("append with w=majority");
+    stalls = new Stalls(null, Map.of("s0", 31_000L, "s1", 31_000L));
+    assertThat(problems().getFirst().remedy()).doesNotContain("majority");
+
+    String master = Views.of(role, reason, 9).node();
+    stalls = new Stalls(new Stalls.Appends(1, 65_000, List.of(master)), Map.of());
+    assertThat(problems().getFirst().remedy())
+        .startsWith("check the disk")
+        .doesNotContain("majority");
+    faults = Faults.delayed(Duration.ofMinutes(10));
+    assertThat(problems()).hasSize(2).allMatch(one -> one.remedy().equals(InjectedFaults.REMEDY));
+    initial = faults;
+    assertThat(problems().getFirst().remedy()).endsWith("without its delay (DELAY_MS or --delay)");
+  }
+
+  @Test
+  void theMastersOwnPartitionExplainsASilentNode() {
+    silent.add("s1");
+    assertThat(problems().getLast().remedy()).contains("If it runs, end its injected faults");
+    faults = new Faults(Duration.ZERO, 0, false, 0, Set.of("s1"), false, Duration.ZERO);
+    assertThat(problems().getLast().remedy()).startsWith("end the injected fault of");
+  }
 
   @Test
   void anOldPeerExplainsItsSilenceAndTheLackOfAMaster() {
@@ -360,7 +415,8 @@ class ProblemRulesTest {
                 archive,
                 null,
                 null,
-                oldPeers));
+                oldPeers,
+                new InjectedFaults(true, faults, initial)));
     // no rule knows that waiting ends a state
     assertThat(problems).noneMatch(one -> one.remedy().matches("(?i).*\\bwait\\b.*"));
     return problems;

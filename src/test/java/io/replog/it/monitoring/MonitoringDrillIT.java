@@ -223,6 +223,7 @@ class MonitoringDrillIT {
 
       // what the runbooks tell an operator to look for
       String stall = stuck.id() + " stores nothing";
+      String fault = stuck.id() + " has an injected fault: delay 3600000 ms";
       String connections = stuck.id() + " (nears|has reached) its limit of connections";
       assertShows(
           audit,
@@ -241,7 +242,7 @@ class MonitoringDrillIT {
           .containsPattern(stuck.id() + " uses \\d+ % of its limit of connections");
       blockMasters(false);
       for (TestNode master : cluster.masters()) {
-        assertThat(assertShows(master, stall, connections))
+        assertThat(assertShows(master, stall, connections, fault))
             .contains(stuck.id() + " delays every entry by 3600000 ms");
       }
     } finally {

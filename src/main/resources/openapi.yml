@@ -1047,7 +1047,19 @@ paths:
                 required: [pools]
                 properties:
                   pools: {type: array, items: {$ref: "#/components/schemas/Pool"}}
-              example: {pools: [{reader: mailer, prefix: orders/, streams: 4, appends: 9, running: 1, failing: 1, idleWorkers: 2, oldestWaitMs: 121000}]}
+                  unclaimed:
+                    type: array
+                    description: >-
+                      Up to 100 readers that are behind in streams that belong to none of their pools, listed or forgotten.
+                      The master searches the first 5000 streams
+                    items:
+                      type: object
+                      required: [reader, prefix, streams]
+                      properties:
+                        reader: {type: string}
+                        prefix: {type: string, description: The folder that has all these streams}
+                        streams: {type: integer, format: int64}
+              example: {pools: [{reader: mailer, prefix: orders/, streams: 4, appends: 9, running: 1, failing: 1, idleWorkers: 2, oldestWaitMs: 121000}], unclaimed: []}
         "400": {$ref: "#/components/responses/InvalidRequest"}
         "421": {$ref: "#/components/responses/NotMaster"}
         "503": {$ref: "#/components/responses/NotNow"}
@@ -1071,6 +1083,22 @@ paths:
                  behind: [{name: orders/7, from: "-1", lag: 2, state: failing, attempt: 4, error: no item, failedAlone: true, sinceMs: 121000, retryInMs: 3000}]}
         "400": {$ref: "#/components/responses/InvalidRequest"}
         "403": {$ref: "#/components/responses/StreamForbidden"}
+        "421": {$ref: "#/components/responses/NotMaster"}
+        "503": {$ref: "#/components/responses/NotNow"}
+    delete:
+      tags: [operating]
+      operationId: forgetPool
+      summary: Make the active master stop reporting a retired pool
+      description: >-
+        Appends and positions stay. The pool leaves the list, and its gauges become 0, until its next claim. The master
+        keeps this in memory only, and also accepts a pool that it does not know. It answers 409 while the pool has workers.
+      parameters:
+        - {name: reader, in: path, required: true, schema: {type: string}, example: mailer}
+        - *poolPrefix
+      responses:
+        "204": {description: The master has forgotten the pool}
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "409": {$ref: "#/components/responses/Conflict"}
         "421": {$ref: "#/components/responses/NotMaster"}
         "503": {$ref: "#/components/responses/NotNow"}
   /trim:

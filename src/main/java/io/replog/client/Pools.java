@@ -25,6 +25,19 @@ public final class Pools {
    */
   public record Skipped(String next, @Nullable StreamPage page) {}
 
+  /**
+   * A reader that is behind, although no worker has claimed these streams at the present master.
+   *
+   * @param prefix the folder that has all these streams
+   * @param streams at least so many
+   */
+  public record Unclaimed(String reader, String prefix, long streams) {
+    private static Unclaimed of(Json json) {
+      return new Unclaimed(
+          json.text("reader", ""), json.text("prefix", ""), json.number("streams", 0));
+    }
+  }
+
   Pools(Retries retries) {
     this.retries = retries;
   }
@@ -42,10 +55,38 @@ public final class Pools {
                         : null));
   }
 
+  /** Returns up to 100 readers whose work may wait, from the first 5000 streams. */
+  public List<Unclaimed> unclaimed() throws ClientException {
+    return retries.send(
+        Kind.READ,
+        node ->
+            node.get(
+                "/v1/pools",
+                (json, _) -> json.objects("unclaimed").stream().map(Unclaimed::of).toList()));
+  }
+
+  /**
+   * Makes the present master stop reporting a retired pool, until the pool's next claim. Appends
+   * and positions stay.
+   *
+   * @throws ProblemException with status 409 while the pool has workers
+   */
+  public void forget(String reader, String prefix) throws ClientException {
+    retries.send(
+        Kind.READ, // it writes no entry
+        node ->
+            node.body(
+                node.expect(204, node.request(path(reader, prefix), "application/json").DELETE())));
+  }
+
+  private static String path(String reader, String prefix) {
+    return "/v1/pools/%s?prefix=%s"
+        .formatted(NamedStream.encode(reader), NamedStream.encode(prefix));
+  }
+
   /** Returns the backlog of any reader and prefix, also if no worker has ever run. */
   public Answer<Pool> show(String reader, String prefix) throws ClientException {
-    String path =
-        "/v1/pools/%s?prefix=%s".formatted(NamedStream.encode(reader), NamedStream.encode(prefix));
+    String path = path(reader, prefix);
     return retries.send(
         Kind.READ,
         node ->

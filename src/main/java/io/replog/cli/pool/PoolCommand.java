@@ -5,6 +5,7 @@ import static io.replog.cli.terminal.TerminalWriter.escapeLineFeeds;
 import io.replog.cli.stream.Readers;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.Failure;
+import io.replog.cli.terminal.JsonText;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.client.ClientException;
 import io.replog.client.Pool;
@@ -14,6 +15,8 @@ import io.replog.client.ReplogClient;
 import io.replog.client.StreamPage;
 import io.replog.core.stream.StreamName;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -30,12 +33,13 @@ import picocli.CommandLine.Parameters;
       PoolCommand.Show.class,
       RepairCommand.Retry.class,
       PoolCommand.Skip.class,
-      RepairCommand.Reset.class
+      RepairCommand.Reset.class,
+      PoolCommand.Forget.class
     })
 public final class PoolCommand extends ReplogCommand {
   @Override
   public Integer call() {
-    throw usageError("say what to do: list, show, retry, skip or reset");
+    throw usageError("say what to do: list, show, retry, skip, reset or forget");
   }
 
   @Command(name = "list", description = "Lists the pools that workers use, with their backlogs.")
@@ -83,6 +87,45 @@ public final class PoolCommand extends ReplogCommand {
               PoolText.printStreams(pool.value(), out());
             }
           });
+    }
+  }
+
+  @Command(
+      name = "forget",
+      description =
+          "Makes the master stop reporting a retired pool, until a worker claims again. Appends"
+              + " and positions stay.")
+  static final class Forget extends PoolSubcommand {
+    @Parameters(
+        paramLabel = "PREFIX",
+        description = "The pool's prefix, such as orders/. For a pool of all streams: ''.")
+    private String prefix = "";
+
+    @Option(names = "--reader", required = true, paramLabel = "NAME", description = "The reader.")
+    private String reader = "";
+
+    @Override
+    void run(ReplogClient client) throws ClientException {
+      var warning = Readers.warningIfUnknown(client, reader, prefix);
+      client.pools().forget(reader, prefix);
+      print(
+          JsonText.of(new TreeMap<>(Map.of("reader", reader, "prefix", prefix))),
+          () ->
+              escapingOut()
+                  .println(
+                      escapeLineFeeds(
+                          "The master has forgotten the pool of %s with the prefix '%s'. Appends and positions stay."
+                              .formatted(reader, prefix))));
+      warning.ifPresent(escapingErr()::println);
+      for (Pool other : client.pools().list().value()) {
+        if (other.reader().equals(reader)) {
+          escapingErr()
+              .println(
+                  escapeLineFeeds(
+                      "replog: warning: %s still has a pool with the prefix '%s'"
+                          .formatted(reader, other.prefix())));
+        }
+      }
     }
   }
 

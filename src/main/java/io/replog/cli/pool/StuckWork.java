@@ -35,9 +35,8 @@ public final class StuckWork {
     to.flush(); // the master may be slow to answer
     Pools pools = client.pools(new Failover(Duration.ZERO, List.of(client.currentUrl())));
     try {
-      List<Pool> known = pools.list().value();
       List<Pool> stuck =
-          known.stream()
+          pools.list().value().stream()
               .filter(StuckWork::isStuck)
               .sorted(Comparator.comparing(Pool::oldestWait).reversed())
               .toList();
@@ -49,12 +48,26 @@ public final class StuckWork {
             "Work is stuck in %s; see: replog pool list%n",
             PoolText.count(stuck.size() - MAX_POOLS, "more pool"));
       }
-      UnclaimedWork.print(client, known, out);
+      printUnclaimed(pools.unclaimed(), out);
     } catch (ClientException e) {
       if (!(e instanceof ProblemException refused
           && NOT_AVAILABLE.contains(refused.problem().status()))) {
         out.println("The state of the pools of workers is unknown: " + Failure.message(e));
       }
+    }
+  }
+
+  private static void printUnclaimed(List<Pools.Unclaimed> all, PrintWriter out) {
+    for (Pools.Unclaimed work : all.subList(0, Math.min(all.size(), MAX_POOLS))) {
+      out.printf(
+          "Work may wait: %s has at least %s behind, and no worker has claimed at this master%n",
+          PoolText.oneLine(work.reader()), PoolText.count(work.streams(), "stream"));
+      out.println("  see: " + Readers.command("pool show", work.reader(), work.prefix()));
+    }
+    if (all.size() > MAX_POOLS) {
+      out.printf(
+          "Work may wait for %s; see: replog stream list%n",
+          PoolText.count(all.size() - MAX_POOLS, "more reader"));
     }
   }
 

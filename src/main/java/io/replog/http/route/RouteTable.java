@@ -90,6 +90,7 @@ public final class RouteTable {
               .with(Reach.PREFIX),
           route("POST", "/secondaries", JOIN, Label.ADMIN),
           route("DELETE", "/secondaries/{id}", OPERATE, Label.ADMIN),
+          route("DELETE", "/v1/pools/{reader}", OPERATE, Label.ADMIN),
           route("POST", "/trim", OPERATE, Label.ADMIN),
           route("POST", "/erase", OPERATE, Label.ADMIN),
           route("DELETE", "/kept/{name}", OPERATE, Label.ADMIN),

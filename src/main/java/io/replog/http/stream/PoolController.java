@@ -6,12 +6,15 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.MediaType;
+import io.micronaut.http.annotation.Consumes;
 import io.micronaut.http.annotation.Controller;
+import io.micronaut.http.annotation.Delete;
 import io.micronaut.http.annotation.Get;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamRow;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.problem.Json;
+import io.replog.http.problem.Problem;
 import io.replog.http.read.ListResponses;
 import io.replog.http.read.ReadableLog;
 import io.replog.http.request.QueryParameters;
@@ -33,7 +36,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Serves {@code GET /v1/pools} and {@code GET /v1/pools/READER}. */
+/** Serves {@code GET /v1/pools} and {@code /v1/pools/READER}. */
 @Controller
 final class PoolController {
   private final Claims claims;
@@ -56,10 +59,22 @@ final class PoolController {
 
   @Get(StreamPath.POOLS + "/{reader:.*}")
   CompletableFuture<HttpResponse<?>> view(HttpRequest<?> request) {
-    String reader = StreamPath.claimant(StreamPath.POOLS + "/", request.getUri().getRawPath());
-    String prefix = ClaimQuery.prefix(request, QueryParameters.of(request, List.of("prefix")));
-    RequestAuthenticator.requireReach(ClientConnection.of(request).caller(), prefix);
-    return ask(request, onOutcome -> claims.view(reader, prefix, onOutcome));
+    PoolView.Name pool = poolOf(request);
+    RequestAuthenticator.requireReach(ClientConnection.of(request).caller(), pool.prefix());
+    return ask(request, onOutcome -> claims.view(pool.reader(), pool.prefix(), onOutcome));
+  }
+
+  @Delete(StreamPath.POOLS + "/{reader:.*}")
+  @Consumes(MediaType.ALL)
+  CompletableFuture<HttpResponse<?>> forget(HttpRequest<?> request) {
+    PoolView.Name pool = poolOf(request);
+    return ask(request, onOutcome -> claims.forget(pool, onOutcome));
+  }
+
+  private static PoolView.Name poolOf(HttpRequest<?> request) {
+    return new PoolView.Name(
+        StreamPath.claimant(StreamPath.POOLS + "/", request.getUri().getRawPath()),
+        ClaimQuery.prefix(request, QueryParameters.of(request, List.of("prefix"))));
   }
 
   private CompletableFuture<HttpResponse<?>> ask(
@@ -77,8 +92,16 @@ final class PoolController {
   private CompletableFuture<HttpResponse<?>> response(
       PoolView.Outcome outcome, Caller caller, ClientConnection client) {
     return switch (outcome) {
-      case PoolView.Listing(List<Totals> pools) ->
-          completedFuture(ok(Json.bytes(json -> writeList(json, pools, caller)), client));
+      case PoolView.Listing listing ->
+          completedFuture(ok(Json.bytes(json -> writeList(json, listing, caller)), client));
+      case PoolView.Forgotten() -> completedFuture(HttpResponse.noContent());
+      case PoolView.InUse(int workers) ->
+          completedFuture(
+              new Problem(
+                      Problem.Kind.CONFLICT,
+                      "the pool still has workers (%d); stop them, and let their leases end"
+                          .formatted(workers))
+                  .response());
       case PoolView.Details pool ->
           Remainder.search(withUnknownStart(pool.behind()), log, client)
               .thenApply(left -> ok(Json.bytes(json -> writeView(json, pool, left)), client));
@@ -99,14 +122,25 @@ final class PoolController {
         .toList();
   }
 
-  private static void writeList(JsonGenerator json, List<Totals> pools, Caller caller)
+  private static void writeList(JsonGenerator json, PoolView.Listing listing, Caller caller)
       throws IOException {
     json.writeStartObject();
     json.writeArrayFieldStart("pools");
-    for (Totals pool : pools) {
+    for (Totals pool : listing.pools()) {
       if (caller.reaches(pool.prefix())) {
         json.writeStartObject();
         writeTotals(json, pool);
+        json.writeEndObject();
+      }
+    }
+    json.writeEndArray();
+    json.writeArrayFieldStart("unclaimed");
+    for (PoolView.Unclaimed work : listing.unclaimed()) {
+      if (caller.reaches(work.prefix())) {
+        json.writeStartObject();
+        json.writeStringField("reader", work.reader());
+        json.writeStringField("prefix", work.prefix());
+        json.writeNumberField("streams", work.streams());
         json.writeEndObject();
       }
     }

@@ -37,6 +37,7 @@ public final class Claims {
   private final ClaimLimits limits;
   private final Leases leases;
   private final Pools pools;
+  private final Listings listings;
   private final LeaseActions actions;
   private long arrivals;
   private boolean isConfirming;
@@ -44,7 +45,7 @@ public final class Claims {
   /**
    * Creates the claims of a node, which do nothing until it is the active master.
    *
-   * @param scanner scans the table, once for a new pool and after its memory was full
+   * @param scanner scans the table, for a new pool, after its memory was full, and for a listing
    */
   public Claims(
       Node node, NodeLoop loop, ReadIndex readIndex, Executor scanner, ClaimLimits limits) {
@@ -54,6 +55,7 @@ public final class Claims {
     this.limits = limits;
     this.leases = new Leases(loop, this::onLeaseChange);
     this.pools = new Pools(node, loop, scanner, limits, leases, this::advance);
+    this.listings = new Listings(node, loop, scanner, pools);
     this.actions = new LeaseActions(node, loop, leases, limits);
     var _ = node.onClusterChange(() -> loop.execute(this::checkRole));
     var _ =
@@ -99,12 +101,24 @@ public final class Claims {
     whenConfirmed(onOutcome, () -> pools.view(reader, prefix, onOutcome));
   }
 
-  /** Shows the pools that workers have claimed from. */
+  /**
+   * Shows the pools that workers have claimed from, and the readers that are behind without one.
+   */
   public void list(Consumer<PoolView.Outcome> onOutcome) {
-    whenConfirmed(onOutcome, () -> onOutcome.accept(new PoolView.Listing(totals())));
+    whenConfirmed(onOutcome, () -> listings.list(onOutcome));
   }
 
-  /** Like {@link #list}, without a confirmation and without a wait for the node's thread. */
+  /** Stops reporting the work of a pool without workers, until its next claim. */
+  public void forget(PoolView.Name pool, Consumer<PoolView.Outcome> onOutcome) {
+    whenConfirmed(onOutcome, () -> onOutcome.accept(pools.forget(pool)));
+  }
+
+  /** Returns the pools that this master has been told to forget. */
+  public List<PoolView.Name> forgotten() {
+    return pools.forgotten();
+  }
+
+  /** Returns the listed pools, without a confirmation and without a wait for the node's thread. */
   public List<PoolView.Totals> totals() {
     return pools.totals();
   }

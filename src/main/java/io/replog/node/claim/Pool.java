@@ -76,6 +76,15 @@ final class Pool {
     this.backlog = new Backlog(reader, prefix, limits.queueBytes() / limits.queues());
   }
 
+  PoolView.Name name() {
+    return new PoolView.Name(reader, prefix);
+  }
+
+  /** Returns the number of open claims and running leases. */
+  int workers() {
+    return open.size() + running.size();
+  }
+
   /** Returns the oldest claim that needs only a confirmation to go on, or null. */
   @Nullable Ticket next() {
     if (queue.size() > 0) {

@@ -9,14 +9,35 @@ import org.jspecify.annotations.Nullable;
 public final class PoolView {
   private PoolView() {}
 
-  /** The answer to {@link Claims#view} or {@link Claims#list}. */
-  public sealed interface Outcome permits Details, Listing, Claim.Refusal {}
+  /** The answer to {@link Claims#view}, {@link Claims#list} or {@link Claims#forget}. */
+  public sealed interface Outcome permits Details, Listing, Forgotten, InUse, Claim.Refusal {}
+
+  /** What identifies a pool. */
+  public record Name(String reader, String prefix) {
+    boolean has(String otherReader, String stream) {
+      return reader.equals(otherReader) && stream.startsWith(prefix);
+    }
+  }
+
+  /** The master no longer reports the pool's work. */
+  public record Forgotten() implements Outcome {}
+
+  /** The master keeps the pool, because so many of its workers have a lease or wait for one. */
+  public record InUse(int workers) implements Outcome {}
 
   /** One pool, with its failing streams and then those that have waited longest. */
   public record Details(Totals totals, List<Behind> behind) implements Outcome {}
 
   /** The pools that workers have claimed from, by reader and prefix. */
-  public record Listing(List<Totals> pools) implements Outcome {}
+  public record Listing(List<Totals> pools, List<Unclaimed> unclaimed) implements Outcome {}
+
+  /**
+   * A reader that is behind in streams that belong to none of its pools.
+   *
+   * @param prefix the folder that has all these streams
+   * @param streams at least so many
+   */
+  public record Unclaimed(String reader, String prefix, long streams) {}
 
   /**
    * The sums of a pool.

@@ -16,11 +16,12 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The pools of the active master. It creates them, scans the table for them, and drops them. On the
- * node's thread only, except for {@link #totals}.
+ * node's thread only, except for {@link #totals} and {@link #forgotten}.
  */
 final class Pools implements Iterable<Pool> {
   /** A pool keeps its place against new pools for so long after a claim. */
@@ -43,6 +44,9 @@ final class Pools implements Iterable<Pool> {
   private final Consumer<Pool> onScanned;
   private final List<Pool> pools = new CopyOnWriteArrayList<>();
   private final AtomicLong queuedBytes = new AtomicLong();
+
+  /** The pools that an operator has retired since their last claim, the oldest first. */
+  private final List<PoolView.Name> forgotten = new CopyOnWriteArrayList<>();
 
   /** Each scan keeps a snapshot of the table, so the pools take turns. */
   private final LinkedHashSet<Pool> toScan = new LinkedHashSet<>();
@@ -74,6 +78,9 @@ final class Pools implements Iterable<Pool> {
   @Nullable Pool forClaim(String reader, String prefix) {
     Pool pool = findOrAdd(reader, prefix);
     if (pool != null) {
+      if (!pool.isClaimed) {
+        forgotten.remove(pool.name());
+      }
       pool.isClaimed = true;
       pool.claimedNanos = loop.nanoTime();
     }
@@ -103,6 +110,37 @@ final class Pools implements Iterable<Pool> {
         .toList();
   }
 
+  /**
+   * Stops listing a pool until its next claim. Positions, pauses and attempts stay. The pool may be
+   * unknown, as after a takeover.
+   */
+  PoolView.Outcome forget(PoolView.Name name) {
+    for (Pool pool : pools) {
+      if (pool.isClaimed && pool.name().equals(name)) {
+        if (pool.workers() > 0) {
+          return new PoolView.InUse(pool.workers());
+        }
+        pool.isClaimed = false;
+      }
+    }
+    forgotten.remove(name);
+    forgotten.add(name);
+    if (forgotten.size() > limits.queues()) {
+      forgotten.removeFirst();
+    }
+    return new PoolView.Forgotten();
+  }
+
+  List<PoolView.Name> forgotten() {
+    return List.copyOf(forgotten);
+  }
+
+  List<PoolView.Name> claimedOrForgotten() {
+    return Stream.concat(
+            pools.stream().filter(pool -> pool.isClaimed).map(Pool::name), forgotten.stream())
+        .toList();
+  }
+
   Claim.TooMany tooMany() {
     return new Claim.TooMany("pairs of a reader and a prefix", limits.queues());
   }
@@ -117,6 +155,7 @@ final class Pools implements Iterable<Pool> {
   /** Drops all pools, because this node is not the active master. They must have no claims. */
   void clear() {
     pools.forEach(pool -> drop(pool, new Claim.NotMaster()));
+    forgotten.clear();
   }
 
   private @Nullable Pool findOrAdd(String reader, String prefix) {

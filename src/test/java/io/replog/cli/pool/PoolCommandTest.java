@@ -67,6 +67,13 @@ class PoolCommandTest {
   }
 
   @Test
+  void forgetNamesThePoolThatAMistypedPrefixHasMissed() {
+    hasPools(FAILING).answersTo("/v1/pools/r", 204, JSON, "");
+    assertThat(replog(0, "pool forget o --reader r"))
+        .contains("positions stay", "r still has a pool with the prefix 'o/'");
+  }
+
+  @Test
   void aResetGoesOnAfterAStreamThatIsDeletedOrRefuses() {
     hasPools(FAILING)
         .answersTo("/v1/streams", 200, JSON, streams("o/1", "o/2", "o/3"))

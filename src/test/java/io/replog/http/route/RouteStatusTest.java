@@ -86,7 +86,7 @@ class RouteStatusTest {
       GET,PUT,DELETE /v1/readers/r/s -1 text/plain
       GET,PUT /v1/readers/r/other/s -1 text/plain
       GET /v1/pools
-      GET /v1/pools/r?prefix=s
+      GET,DELETE /v1/pools/r?prefix=s
       POST /v1/claims/r?prefix=s&wait=0 {}
       POST /v1/leases/r/s {"action":"renew","lease":"l"}
       GET /cluster

@@ -188,6 +188,37 @@ class LeaseRouteTest {
   }
 
   @Test
+  void aForgottenPoolKeepsItsWorkAndReturnsWithItsNextClaim() {
+    String book = streams.append("orders/7", "\"book\"");
+    streams.append("orders/7", "\"lamp\"");
+    streams.store("orders/7", "shipper", book);
+    var unclaimed = List.of(Map.of("reader", "shipper", "prefix", "orders/", "streams", 1));
+    assertThat(api.get("/v1/pools").json()).containsEntry("unclaimed", unclaimed);
+    ApiDocument.of(api).assertDeclared("GET", "/v1/pools", api.get("/v1/pools"));
+    assertForgets(); // as after a takeover
+
+    Answer page = claim();
+    assertThat(api.get("/v1/pools").body()).contains("\"running\":1", "\"unclaimed\":[]");
+    assertThat(api.delete(POOL).body()).contains("409", "still has workers (1)");
+    act("fail", page, ",\"pauseMs\":0");
+    assertForgets();
+
+    assertThat(claim().json()).contains(entry("messages", List.of("lamp")), entry("attempt", 2));
+    assertThat(api.get("/prometheus").body()).containsPattern("replog_pool_backlog_streams\\S* 1");
+    assertThat(api.delete("/v1/pools/shipper").body()).contains("400", "is required");
+  }
+
+  private void assertForgets() {
+    assertThat(api.delete(POOL).status()).isEqualTo(204);
+    assertThat(api.get(POOL).json()).containsEntry("appends", 1);
+    assertThat(api.get("/v1/pools").json())
+        .contains(entry("pools", List.of()), entry("unclaimed", List.of()));
+    assertThat(api.get("/prometheus").body())
+        .containsPattern("replog_pool_backlog_streams\\S*prefix=\"orders/\"\\S* 0")
+        .containsPattern("replog_pool_failing_streams\\S* 0");
+  }
+
+  @Test
   void aStandbyForwardsAndASecondaryNamesTheMaster() {
     streams.append("orders/7", "1");
     try (Api other = Api.start()) {
@@ -201,6 +232,8 @@ class LeaseRouteTest {
       assertThat(other.get("/v1/pools").body()).contains("\"failing\":1");
       assertThat(other.post(LEASE, "{\"action\":\"skip\",\"from\":\"-1\"}").json())
           .containsEntry("messages", List.of(1));
+      assertThat(other.delete(POOL).status()).isEqualTo(204);
+      assertThat(api.get("/v1/pools").json()).containsEntry("pools", List.of());
     }
   }
 

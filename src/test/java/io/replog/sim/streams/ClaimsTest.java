@@ -63,6 +63,30 @@ class ClaimsTest {
   }
 
   @Test
+  void aPoolIsForgottenOnlyWithoutWorkersAndUntilItsNextClaim() {
+    begin(ClaimLimits.DEFAULT);
+    var pool = new PoolView.Name("reader", "o/");
+    Claims.Ticket waiting = claim("idle", "o/");
+    assertThat(forget(pool)).isEqualTo(new PoolView.InUse(1));
+    waiting.close();
+    create("o/a");
+
+    assertThat(forget(pool)).isEqualTo(new PoolView.Forgotten());
+    scenario.pass(Duration.ofSeconds(10));
+    assertThat(claims.totals()).isEmpty();
+    assertThat(claims.forgotten()).containsExactly(pool);
+
+    claim("late", "o/");
+    assertThat(answers).containsExactly("late o/a");
+    assertThat(claims.totals()).hasSize(1);
+    assertThat(claims.forgotten()).isEmpty();
+  }
+
+  private PoolView.Outcome forget(PoolView.Name pool) {
+    return scenario.answer(done -> claims.forget(pool, done));
+  }
+
+  @Test
   void anIdleQueueMakesRoomAndItsLeasesStay() {
     begin(new ClaimLimits(1, 1 << 20, 2));
     create("o/a");

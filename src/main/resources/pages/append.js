@@ -70,12 +70,20 @@ async function findRolledBack({ lead }) {
   }
 }
 
-async function send(message) {
+/** The append of a message with the options of the form. */
+function chosenAppend(message, key) {
   const timeout = byId('timeout').value.trim();
-  const key = byId('key').value.trim() || newKey();
   const w = document.querySelector('input[name=w]:checked').value;
+  return { message, key, w, j: byId('j').checked, timeoutMs: timeout === '' ? null : Number(timeout) };
+}
+
+/** Whether the log may have the message of an append without a result. */
+const isOpen = ({ state, status }) => state === 'left' || (state === 'refused' && [0, 500, 502, 504].includes(status));
+
+/** Resolves to the attempt once it has ended. */
+async function send({ message, key, w, j, timeoutMs }) {
   const attempt = {
-    number: ++number, message, key, w, j: byId('j').checked, timeoutMs: timeout === '' ? null : Number(timeout),
+    number: ++number, message, key, w, j, timeoutMs,
     began: performance.now(), state: 'waiting', sequence: null, status: null, took: null, why: null, rolledBack: false, stop: new AbortController(),
   };
   attempts.unshift(attempt);
@@ -85,7 +93,8 @@ async function send(message) {
   const request = json('POST', {
     message, w: /^\d+$/.test(w) ? Number(w) : w, j: attempt.j, ...(attempt.timeoutMs === null ? {} : { timeoutMs: attempt.timeoutMs }),
   });
-  request.headers['Idempotency-Key'] = key;
+  // the node reads the header as UTF-8, and fetch takes one character for each byte
+  request.headers['Idempotency-Key'] = Array.from(new TextEncoder().encode(key), (byte) => String.fromCharCode(byte)).join('');
   try {
     const { status, body } = await ask(null, 'messages', { ...request, signal: attempt.stop.signal });
     attempt.took = performance.now() - attempt.began;
@@ -98,10 +107,57 @@ async function send(message) {
     attempt.state = refused.name === 'AbortError' ? 'left' : 'refused';
     attempt.status = refused.status ?? null;
     attempt.why = refused.message;
+    if (refused.name === 'unknown-outcome' && refused.problem.sequence) found(attempt, refused.problem);
     say(attempt.state === 'left' ? 'no longer waiting; the message stays in the log' : `refused: ${refused.message}`);
   }
   draw();
   refresh(attempt);
+  return attempt;
+}
+
+/** Says why the form sends nothing. This module creates the element, because index.html may come from a node of 0.11.0. */
+const obstacle = h('p', { class: 'bad', id: 'append-obstacle', role: 'alert', hidden: true });
+
+function showObstacle(text) {
+  obstacle.hidden = text === '';
+  obstacle.textContent = text;
+}
+
+function obstacleTo(message, key) {
+  if (!cluster.own) return 'The node has not answered yet.';
+  if (cluster.own.role === 'SECONDARY') return 'A secondary takes no appends. Open the page of a master.';
+  if (message === '') return 'Type a message first.';
+  return /\p{Cc}/u.test(key) ? 'A key cannot have control characters.' : '';
+}
+
+const isInForm = ({ message, key }) => byId('message').value === message && ['', key].includes(byId('key').value);
+
+function fillForm(message, key) {
+  byId('message').value = message;
+  byId('key').value = key;
+}
+
+/** Empties the form for the next message. A refused one returns, with its key if the log may have it. */
+async function submit() {
+  const [message, key] = [byId('message').value, byId('key').value.trim()];
+  showObstacle(obstacleTo(message, key));
+  if (!obstacle.hidden || !mayChange()) return;
+  fillForm('', '');
+  const attempt = await send(chosenAppend(message, key || newKey()));
+  if (attempt.state === 'refused' && isInForm({ message: '', key: '' })) fillForm(message, isOpen(attempt) ? attempt.key : key);
+}
+
+/** The key stays the same, so the log gets the message once. */
+async function repeat(earlier) {
+  const attempt = await send(earlier);
+  if (attempt.state === 'answered' && isInForm(attempt)) fillForm('', '');
+}
+
+function repeatOffer(attempt) {
+  const mayHelp = isOpen(attempt) || attempt.rolledBack || (attempt.state === 'refused' && attempt.status >= 500);
+  return mayHelp && h('span', { class: 'repeat' },
+    h('button', { type: 'button', class: 'quiet', id: `repeat-${attempt.number}`, 'data-repeat': attempt.number }, 'Repeat'),
+    h('span', { class: 'hint' }, ' with the key ', h('code', {}, short(attempt.key, Infinity))));
 }
 
 function answer(attempt) {
@@ -116,7 +172,7 @@ function answer(attempt) {
     refused: () => [h('span', { class: 'bad' }, `✕ ${attempt.status || 'no answer'}`), ` ${attempt.why}`],
     rolledBack: () => [h('span', { class: 'bad' }, '✕ lost'), attempt.status ? ` after the answer ${attempt.status}` : null],
   }[attempt.rolledBack ? 'rolledBack' : attempt.state]();
-  return h('li', { class: `${attempt.state}${attempt.past ? ' past' : ''}` }, about, h('span', { class: 'text' }, short(attempt.message, 40)), h('span', { class: 'asked' }, asked), h('span', { class: 'result' }, result));
+  return h('li', { class: `${attempt.state}${attempt.past ? ' past' : ''}` }, about, h('span', { class: 'text' }, short(attempt.message, 40)), h('span', { class: 'asked' }, asked), h('span', { class: 'result' }, result), repeatOffer(attempt));
 }
 
 export function draw() {
@@ -161,15 +217,14 @@ function markPast({ own, lead, connected }) {
 }
 
 export function start() {
+  byId('message').after(obstacle);
+  byId('append').addEventListener('input', () => showObstacle(''));
   byId('append').addEventListener('submit', (event) => {
     event.preventDefault();
-    if (!mayChange()) return;
-    send(byId('message').value);
-    byId('message').value = '';
-    byId('key').value = '';
+    submit();
   });
   byId('message').addEventListener('keydown', (event) => {
-    if (event.key === 'Enter' && !event.shiftKey) {
+    if (event.key === 'Enter' && !event.shiftKey && !event.isComposing) {
       event.preventDefault();
       byId('append').requestSubmit();
     }
@@ -178,12 +233,15 @@ export function start() {
     chosen = event.target.value;
     setOption('w', chosen);
   });
-  byId('example').addEventListener('click', () => mayChange() && send(example()));
+  byId('example').addEventListener('click', () => mayChange() && send(chosenAppend(example(), newKey())));
   byId('answers').addEventListener('click', (event) => {
     const of = (name) => attempts.find((attempt) => String(attempt.number) === event.target.dataset[name]);
     if (event.target.dataset.stop) of('stop')?.stop.abort();
+    if (event.target.dataset.repeat && mayChange()) repeat(of('repeat'));
     const attempt = event.target.dataset.open ? of('open') : null;
-    if (attempt) open(attempt.sequence, attempt);
+    if (!attempt) return;
+    open(attempt.sequence, attempt);
+    byId('timeline').scrollIntoView({ block: 'nearest' });
   });
   onCluster(() => {
     choices();

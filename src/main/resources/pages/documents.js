@@ -65,6 +65,8 @@
  * @property {number} oldestWaitMs
  */
 
+/** @typedef {{reader: string, prefix: string, streams: number}} Unclaimed A reader that is behind without a pool, in GET /v1/pools. */
+
 /**
  * @typedef {object} Behind A stream with a backlog, in GET /v1/pools/READER.
  * @property {string} name

@@ -108,9 +108,12 @@ export function entryText(text, isOfStream, most) {
 export function show(parent, ...children) {
   const next = h('div', {}, ...children);
   if (parent.innerHTML === next.innerHTML && !next.querySelector('[data-live]')) return;
-  const focused = document.activeElement?.id;
+  const focused = document.activeElement;
+  const losesFocus = focused !== parent && parent.contains(focused);
   parent.replaceChildren(...next.childNodes);
-  if (focused && parent.querySelector(`#${CSS.escape(focused)}`)) byId(focused).focus();
+  if (!losesFocus) return;
+  const twin = [...parent.querySelectorAll(focused.localName)].find(({ id, href }) => id === focused.id && href === focused.href);
+  (twin ?? parent).focus({ preventScroll: true });
 }
 
 export const calm = () => matchMedia('(prefers-reduced-motion: reduce)').matches;

@@ -41,7 +41,34 @@ export function valueLines(array) {
 }
 
 /**
- * Shows JSON one value a line, text as it is, and other bytes in hexadecimal.
+ * Returns null if the type names UTF-8, no charset, or one that browsers do not know.
+ * @type {(type: string, bytes: Uint8Array) => string | null}
+ */
+function inOtherCharset(type, bytes) {
+  const label = /;\s*charset\s*=\s*"?([^\s";]+)/i.exec(type)?.[1] ?? 'utf-8';
+  // only the first append has the byte-order mark
+  const isBigEndian = /^utf-?16$/i.test(label) && bytes[0] !== 0xff && (bytes[0] === 0xfe || bytes.indexOf(0) % 2 === 0);
+  try {
+    const decoder = new TextDecoder(isBigEndian ? 'utf-16be' : label);
+    return decoder.encoding === 'utf-8' ? null : decoder.decode(bytes);
+  } catch (unknownCharset) {
+    if (unknownCharset instanceof RangeError) return null;
+    throw unknownCharset;
+  }
+}
+
+/**
+ * Takes the bytes for Latin-1 if none of those beyond ASCII form a character of UTF-8.
+ * @type {(bytes: Uint8Array, decoder: TextDecoder) => string}
+ */
+function inUsualCharset(bytes, decoder) {
+  const text = decoder.decode(bytes, { stream: true });
+  const isLatin1 = text.includes('\ufffd') && !bytes.includes(0xbf) && !/[^\p{ASCII}\ufffd]/u.test(text); // U+FFFD itself has the byte 0xbf
+  return isLatin1 ? new TextDecoder('latin1').decode(bytes) : text;
+}
+
+/**
+ * Shows JSON one value a line, text as it is, and other bytes in hexadecimal. If the type does not tell, the bytes do.
  * @param {string} type the stream's content type
  * @param {Uint8Array} bytes
  * @param {number} most how many of the last bytes are shown in hexadecimal
@@ -49,6 +76,9 @@ export function valueLines(array) {
  */
 export function textOf(type, bytes, most, decoder) {
   if (/^application\/json\s*(;|$)/i.test(type)) return valueLines(decoder.decode(bytes));
-  if (/^text\/|json|xml/i.test(type)) return decoder.decode(bytes, { stream: true });
+  if (!/^application\/octet-stream\s*$/i.test(type)) {
+    const text = inOtherCharset(type, bytes) ?? inUsualCharset(bytes, decoder);
+    if (/^text\/|json|xml|yaml|charset/i.test(type) || !/(?![\t\n\r])[\p{Cc}\ufffd]/u.test(text)) return text;
+  }
   return Array.from(bytes.subarray(-most), (byte) => `${byte.toString(16).padStart(2, '0')} `).join('');
 }

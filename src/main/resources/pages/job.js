@@ -14,13 +14,13 @@ const MOST_CHARACTERS = 20_000;
 const LONGEST_WAIT = 30_000;
 /** A page of JSON ends with this member. Within a string its quotes would be escaped. */
 const MESSAGES = ',"messages":';
-/** How the master's own error begins if a worker has reported nothing. */
 
 /** @type {Pool & {behind: Behind[]} | null} */
 let pool = null;
 /**
- * The append at the position of the shown stream. key names that position; text is null until the append is read.
- * @type {{key: string, text: string | null, problem: string | null, isLoading: boolean}}
+ * The append at the position of the shown stream. key names that position; text is null until the append is read;
+ * whole is set once the user has asked for all of a long text.
+ * @type {{key: string, text: string | null, whole?: string, problem: string | null, isLoading: boolean}}
  */
 let append = { key: '', text: null, problem: null, isLoading: false };
 /** The pool and the stream to which the shown result of a retry or a skip belongs. */
@@ -48,7 +48,7 @@ async function readAppend({ name, from }) {
   const [page] = JSON.parse(body).pages;
   if (page?.status !== 200) throw new Error(page?.detail ?? 'the stream has no append at this position');
   if (page.messages) return valueLines(body.slice(body.indexOf(MESSAGES) + MESSAGES.length, -'}]}'.length));
-  const bytes = Uint8Array.from(atob(page.base64).slice(0, 4 * MOST_CHARACTERS), (byte) => byte.charCodeAt(0));
+  const bytes = Uint8Array.from(atob(page.base64), (byte) => byte.charCodeAt(0));
   return textOf(page.contentType, bytes, bytes.length, new TextDecoder());
 }
 
@@ -72,11 +72,16 @@ async function loadAppend(stream) {
 }
 
 /** @type {(label: string, text: string, kind?: string) => HTMLElement} */
-const block = (label, text, kind) => h('pre', { class: kind, role: 'group', 'aria-label': label, tabindex: 0 }, short(text, MOST_CHARACTERS));
+const block = (label, text, kind) => h('pre', { class: kind, role: 'group', 'aria-label': label, tabindex: 0 }, text);
 
 function appendBlock() {
-  if (append.text !== null) return block('Content of the append', append.text, 'content');
+  if (append.text !== null) return block('Content of the append', append.whole ?? short(append.text, MOST_CHARACTERS), 'content');
   return h('p', { class: 'mute' }, append.problem === null ? 'Loading …' : `The append cannot be shown: ${append.problem}.`);
+}
+
+function cutNote() {
+  const isCut = append.text !== null && append.whole === undefined && short(append.text, MOST_CHARACTERS).endsWith('…');
+  return h('p', { class: 'hint', hidden: !isCut }, 'The append is cut. ', h('button', { type: 'button', id: 'job-whole', class: 'quiet' }, 'Show all'));
 }
 
 /** @param {Behind} stream */
@@ -94,9 +99,10 @@ function details(stream) {
       ['attempt', attempt ? number(attempt) : '–'],
       ['next attempt', retryInMs === undefined ? '–' : `in ${duration(retryInMs)}`],
     ]),
-    h('div', {}, error !== undefined && [h('h3', {}, 'Last error'), block('Last error', error || 'The worker gave no reason.', 'error')]),
+    h('div', {}, error !== undefined && [h('h3', {}, 'Last error'), block('Last error', short(error || 'The worker gave no reason.', Infinity), 'error')]),
     h('h3', {}, failedAlone ? 'The append that fails' : `The next append${mayBeGood(stream) ? ', which may be a good one' : ''}`),
     appendBlock(),
+    cutNote(),
     h('p', { class: 'hint' }, mayBeGood(stream) && (error === undefined
       ? 'You can skip this append once it has failed alone. '
       : 'A later append may have caused the error. The next attempt gets this one alone. '),
@@ -112,7 +118,7 @@ function drawStream() {
   const stream = shownStream();
   byId('job-panel').hidden = pool === null || (name === null && pool.behind.length === 0);
   if (resultOf !== place()) update(byId('job-result'));
-  update(byId('h-job'), name === null ? 'Retry or skip' : short(name, 80));
+  update(byId('h-job'), name === null ? 'Retry or skip' : short(name, Infinity));
   if (stream) update(byId('job'), details(stream));
   else if (name === null) update(byId('job'), empty('Choose a stream to read its error and its next append.'));
   else if (pool && pool.behind.length < pool.streams) update(byId('job'), empty('This stream is not among the most urgent ones of the pool.'));
@@ -137,7 +143,7 @@ export function reveal() {
 /** @type {(action: 'retry' | 'skip', reader: string, stream: Behind) => Promise<boolean>} */
 function question(action, reader, stream) {
   const { name, state } = stream;
-  const [who, what] = [short(reader, 60), short(name, 80)];
+  const [who, what] = [short(reader, Infinity), short(name, Infinity)];
   if (action === 'retry') {
     const text = [h('p', {}, `The pause ends, and the next free worker of ${who} gets the stream again.`)];
     return confirmed({ title: `Retry ${what} now?`, text, action: 'Retry', isFinal: false });
@@ -186,5 +192,10 @@ async function act(action) {
 export function start() {
   byId('job').addEventListener('click', ({ target }) => {
     if (target instanceof HTMLButtonElement && (target.id === 'retry' || target.id === 'skip')) act(target.id);
+    if (target === byId('job-whole')) {
+      append.whole = short(append.text, Infinity);
+      /** @type {HTMLElement} */ (byId('job').querySelector('.content')).focus(); // the button disappears
+      drawStream();
+    }
   });
 }

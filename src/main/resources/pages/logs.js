@@ -6,6 +6,8 @@ import { whenShown } from './views.js';
 
 const ROWS = 12;
 const EVERY = 250;
+/** The characters that one response should have. The relay of /nodes/... rejects one above 4 MiB. */
+const PAGE_LENGTH = 2 ** 20;
 /** Time in ms after which the page has read an entry from every node that has it. */
 const NEW = 1500;
 
@@ -30,6 +32,12 @@ function position({ next, last, cursor }) {
   return cursor === null ? `from=${Math.min(next, last + 1)}&` : `after=${cursor}&`;
 }
 
+/** The sequence at which a request with this position starts. */
+function startOf(at) {
+  const [name, value] = at.split('=');
+  return at === '' ? 1 : Number.parseInt(value, 10) + (name === 'after' ? 1 : 0);
+}
+
 function keepOnly(log, first, last) {
   for (const sequence of log.entries.keys()) if (sequence < first || sequence > last) log.entries.delete(sequence);
   for (const sequence of log.ofStreams) if (!log.entries.has(sequence)) log.ofStreams.delete(sequence);
@@ -52,10 +60,11 @@ async function follow(id) {
   const log = { entries: new Map(), ofStreams: new Set(), last: null, committed: 0, failed: null };
   logs.set(id, log);
   let at = ''; // empty: from the first entry, whose sequence is above 1 in a trimmed log
+  let limit = ROWS;
   while (nodes().some((node) => node.id === id)) {
     await whenShown('replication');
     try {
-      const { body } = await ask(id, `messages?${at}limit=${ROWS}&sparse=true&show=entries`);
+      const { body } = await ask(id, `messages?${at}limit=${limit}&sparse=true&show=entries`);
       await markStreams(id, log, body);
       const before = log.last;
       for (const [entry, time] of seenAt) {
@@ -74,6 +83,7 @@ async function follow(id) {
       if (before !== body.last || body.messages.length > 0) draw();
       // the relay of /nodes/... limits a token's bytes a second, and all nodes share this limit
       const length = body.messages.reduce((sum, text) => sum + text.length, 0);
+      if (length > 0) limit = Math.max(1, Math.min(ROWS, 2 * limit, Math.floor((PAGE_LENGTH * body.messages.length) / length)));
       if (!isSelf(id) && length > 32_768) await pause((length * nodes().length) / 4096);
       if (body.next <= body.last) continue;
       await pause(Math.max(EVERY, 60 * nodes().length));
@@ -89,12 +99,18 @@ async function follow(id) {
         at = common === undefined ? '' : `after=${common}&`;
         continue;
       }
+      const { status, last } = nodes().find((node) => node.id === id) ?? {};
+      // the node answers, but the relay cannot take the response: ask for one entry, and skip it if that fails too
+      const isTooLong = status === 'HEALTHY' && refused.status === 502 && refused.message.includes('above 4 MiB');
+      if (limit > 1 ? isTooLong || refused.name === 'overloaded' : isTooLong && startOf(at) <= last) {
+        at = `from=${Math.max(startOf(at) + (limit === 1 ? 1 : 0), (last ?? 0) - ROWS + 1)}&`;
+        limit = 1;
+        await pause(EVERY);
+        continue;
+      }
       const was = log.failed;
       if (refused.status !== 0 || isSelf(id)) log.failed = refused.problem?.detail ?? 'no answer';
       if (was === null) draw();
-      const { status, last } = nodes().find((node) => node.id === id) ?? {};
-      // the relay of /nodes/... rejects responses above 4 MiB, so skip entries that it fails on again
-      if (was !== null && refused.status === 502 && status === 'HEALTHY' && last >= 0) at = `from=${last + 1}&`;
       // the newest entries do not need the oldest kept file
       if (at === '' && refused.status !== 0 && last > ROWS) at = `from=${last - ROWS + 1}&`;
       // a node that the master cannot reach may still respond to this page: retry it less often

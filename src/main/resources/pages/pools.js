@@ -6,7 +6,7 @@ import { ask, Refused, seen } from './nodes.js';
 import { noteBacklogs } from './plots.js';
 import { onArrival, view } from './views.js';
 
-/** @import { Behind, Pool } from './documents.js' */
+/** @import { Behind, Pool, Unclaimed } from './documents.js' */
 
 const EVERY = 1000;
 const WHEN_REFUSED = 10_000;
@@ -16,11 +16,12 @@ const WITHOUT_WORKER = 60_000;
 const TOO_LONG = 900_000;
 
 /**
- * list: the most urgent pool first, null while unknown; chosen: the pool that the view shows; problem: why one of
- * them is unknown; isFailure: the problem is a fault, and not the token or the address.
- * @type {{list: Pool[] | null, chosen: Pool & {behind: Behind[]} | null, problem: string | null, isFailure: boolean}}
+ * list: the most urgent pool first, null while unknown; unclaimed: the readers that are behind without a pool;
+ * chosen: the pool that the view shows; problem: why one of them is unknown;
+ * isFailure: the problem is a fault, and not the token or the address.
+ * @type {{list: Pool[] | null, unclaimed?: Unclaimed[], chosen: Pool & {behind: Behind[]} | null, problem: string | null, isFailure: boolean}}
  */
-export const pools = { list: null, chosen: null, problem: null, isFailure: false };
+export const pools = { list: null, unclaimed: [], chosen: null, problem: null, isFailure: false };
 
 const changes = new EventTarget();
 let wake = () => {};
@@ -64,14 +65,15 @@ function explain(failure) {
 
 async function load() {
   /** @type {typeof pools} */
-  const found = { list: null, chosen: null, problem: null, isFailure: false };
+  const found = { list: null, unclaimed: [], chosen: null, problem: null, isFailure: false };
   if (cluster.denied === null && cluster.lead === null) {
     Object.assign(pools, found, { problem: 'No master leads now, and only the active master knows the pools.', isFailure: true });
     return;
   }
   try {
-    /** @type {Pool[]} */
-    const list = (await read('v1/pools')).pools;
+    /** @type {{pools: Pool[], unclaimed?: Unclaimed[]}} */
+    const { pools: list, unclaimed } = await read('v1/pools');
+    found.unclaimed = unclaimed;
     found.list = list.toSorted((one, other) => urgency(other) - urgency(one));
     pools.list = found.list;
     noteBacklogs(new Map(list.map((pool) => [nameOf(pool), pool.appends])));

@@ -169,7 +169,7 @@ function oldest(lead) {
   return [
     hold.stuck ? note('warn', entry, why) : h('p', {}, h('strong', {}, entry), ` ${why}`),
     remedy(hold),
-    stream !== undefined && hint(link({ view: 'streams', prefix: stream, stream }, {}, `Show the stream ${short(stream, 80)}`)),
+    stream !== undefined && hint(link({ view: 'streams', prefix: stream, stream }, {}, `Show the stream ${short(stream, Infinity)}`)),
   ];
 }
 

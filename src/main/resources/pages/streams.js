@@ -15,13 +15,14 @@ const LAST = 20;
 const KEPT = 20_000;
 /** After this many incomplete pages in a row, the page skips to the newest appends. */
 const MOST_BEHIND = 4;
+const CUT = 'The text is cut at its beginning. Press Older for more.';
 const OLD_NODE = 'Older appends need nodes of 0.12.0 or later.';
 
 /** The value of `after` for each page before the shown one, and for that one. */
 let pages = [''];
 let next = null;
 /**
- * The shown stream; null if there is none. It has {name, offset, text, state, behind, decoder, skipped, isStale}, and for
+ * The shown stream; null if there is none. It has {name, offset, text, isCut, state, behind, skipped, isStale}, and for
  * its older appends {type, pieces, note, isPaused, isLoading}.
  */
 let live = null;
@@ -32,7 +33,7 @@ function readers(all = []) {
   const slowest = all.toSorted((one, other) => other.lag - one.lag).slice(0, 3);
   return [
     ...slowest.map(({ name, lag, behindRetention }) =>
-      h('div', {}, short(name, 30), ' ', h('span', { class: lag > 0 || behindRetention ? 'mark warn' : 'mark' },
+      h('div', {}, short(name, Infinity), ' ', h('span', { class: lag > 0 || behindRetention ? 'mark warn' : 'mark' },
         behindRetention ? 'has missed appends' : lag > 0 ? `${lag.toLocaleString('en')} behind` : 'up to date'))),
     all.length > slowest.length && h('div', { class: 'mark' }, `and ${all.length - slowest.length} more`),
   ];
@@ -43,8 +44,8 @@ function row(stream) {
   return h('tr', { class: isChosen && 'chosen' },
     h('th', { scope: 'row' },
       link({ view: 'streams', prefix: option('prefix') ?? undefined, stream: stream.name },
-        { 'data-stream': stream.name, 'aria-current': isChosen && 'true' }, short(stream.name, 80)),
-      h('div', { class: 'mark' }, short(stream.contentType, 40), stream.closed && ', closed',
+        { 'data-stream': stream.name, 'aria-current': isChosen && 'true' }, short(stream.name, Infinity)),
+      h('div', { class: 'mark' }, short(stream.contentType, 200), stream.closed && ', closed',
         stream.skipped > 0 && `, ${count(stream.skipped, 'append')} forgotten`)),
     cell('appends', number(stream.appends - (stream.skipped ?? 0))),
     cell('size', size(stream.remainingBytes ?? stream.bytes)),
@@ -99,11 +100,15 @@ async function followList() {
   }
 }
 
+/** A narrow screen has the panel below the list. */
+const reveal = () => byId('stream-panel').scrollIntoView({ block: 'nearest' });
+
 async function followStream(one) {
-  while (live === one) {
+  for (let isFirst = true; live === one; isFirst = false) {
     await seen();
     if (!one.isPaused) await readNewer(one);
     if (live === one) drawLive();
+    if (live === one && isFirst) reveal(); // the panel has grown by its buttons
     await pause(one.state === 'live' ? LIVE_EVERY : 10 * LIVE_EVERY);
   }
 }
@@ -117,12 +122,13 @@ async function readNewer(one) {
       one.isStale ||= isNew;
       return;
     }
-    if (isNew) Object.assign(one, { text: '', behind: 0, decoder: new TextDecoder(), pieces: [], note: '' });
+    if (isNew) Object.assign(one, { text: '', behind: 0, pieces: [], note: '' });
     one.type = headers.get('Content-Type') ?? '';
-    const text = textOf(one.type, bytes, KEPT, one.decoder);
     const end = headers.get('Stream-Next-Offset');
-    if (isNew || end !== one.offset) keep(one, { start: headers.get('Replog-Start-Offset'), bytes, length: text.length });
-    one.text = (one.text + text).slice(-KEPT);
+    if (isNew || end !== one.offset) {
+      keep(one, { start: headers.get('Replog-Start-Offset'), bytes, length: textOf(one.type, bytes, KEPT, new TextDecoder()).length });
+      showLast(one, KEPT);
+    }
     one.offset = end;
     one.behind = headers.has('Stream-Up-To-Date') ? 0 : one.behind + 1;
     one.state = headers.has('Stream-Closed') ? 'closed' : 'live';
@@ -142,10 +148,23 @@ function keep(one, piece) {
   }
 }
 
-/** Decodes all pieces together, because two of them may share the bytes of a character. */
-function wholeText({ type, pieces }) {
-  const decoder = new TextDecoder();
-  return pieces.map(({ bytes }) => textOf(type, bytes, bytes.length, decoder)).join('');
+/** Joins the pieces, because two of them may share the bytes of a character. Each piece of JSON is an array of its own. */
+function partsOf({ type, pieces }) {
+  if (/^application\/json\s*(;|$)/i.test(type)) return pieces.map(({ bytes }) => bytes);
+  const joined = new Uint8Array(pieces.reduce((sum, { bytes }) => sum + bytes.length, 0));
+  let at = 0;
+  for (const { bytes } of pieces) {
+    joined.set(bytes, at);
+    at += bytes.length;
+  }
+  return [joined];
+}
+
+/** Takes so many of the last characters of the pieces. */
+function showLast(one, length) {
+  const whole = partsOf(one).map((bytes) => textOf(one.type, bytes, length, new TextDecoder())).join('');
+  one.text = whole.slice(-length).replace(/^\p{Surrogate}/u, '');
+  one.isCut = whole.length > length;
 }
 
 /**
@@ -173,9 +192,8 @@ async function showOlder(one) {
   const wasPaused = one.isPaused;
   Object.assign(one, { isLoading: true, isPaused: true, note: 'Loading older appends …' });
   drawLive();
-  const hasHiddenText = wholeText(one).length > one.text.length;
-  const obstacle = hasHiddenText ? null : await readOlder(one);
-  if (obstacle === null) one.text = wholeText(one).slice(-one.text.length - KEPT);
+  const obstacle = one.isCut ? null : await readOlder(one);
+  if (obstacle === null) showLast(one, one.text.length + Math.max(KEPT, one.text.length));
   Object.assign(one, { isLoading: false, isPaused: wasPaused || obstacle === null, note: obstacle ?? 'Scroll up for the older appends.' });
   if (live === one) drawLive();
 }
@@ -186,9 +204,11 @@ function drawLive() {
   byId('stream-pager').hidden = !live?.pieces;
   byId('stream-follow').hidden = !live?.isPaused;
   const note = byId('stream-note');
-  if (note.textContent !== (live?.note ?? '')) note.textContent = live?.note ?? '';
+  const said = [live?.note, live?.isCut && CUT].filter(Boolean).join(' ');
+  if (note.textContent !== said) note.textContent = said;
+  text.classList.toggle('cut', Boolean(live?.isCut));
   show(byId('stream-state'), ...(live === null ? [h('span', { class: 'mute' }, 'Choose a stream to follow its content.')]
-    : [h('strong', {}, short(live.name, 80)), ' ', h('span', { class: 'mark' }, live.isPaused ? 'paused' : live.state)]));
+    : [h('strong', {}, short(live.name, Infinity)), ' ', h('span', { class: 'mark' }, live.isPaused ? 'paused' : live.state)]));
   const shown = short(live?.text ?? '', Infinity);
   if (text.textContent === shown) return;
   const fromEnd = text.scrollHeight - text.scrollTop;
@@ -214,9 +234,8 @@ function arrive() {
     byId('stream-prefix').value = option('prefix') ?? '';
     turnTo(['']);
   }
-  if (name === (live?.name ?? null)) return;
-  choose(name);
-  if (live) byId('h-stream').scrollIntoView({ block: 'nearest' });
+  if (name !== (live?.name ?? null)) choose(name);
+  if (live) reveal();
 }
 
 function turnTo(chosen) {

@@ -14,6 +14,8 @@ import { SIGNS, status, update } from './widgets.js';
 
 const LONGEST_SUMMARY = 200;
 const LONGEST_TEXT = 2000;
+/** The kinds of problems that an injected fault of one of their nodes can cause. */
+const EFFECTS_OF_FAULTS = ['APPENDS_WAIT', 'STORES_NOTHING', 'NODE_SILENT', 'NODE_SICK', 'DISK_SPACE'];
 
 /** index.html lacks this element, because during an upgrade that file may come from a node of 0.11.0. */
 const panel = h('div', { class: 'problems', id: 'problems', hidden: true });
@@ -40,7 +42,18 @@ function problems() {
   for (const { node, problems: listed } of others) {
     found.push(...listed.filter((one) => (lead === null || one.nodes.join() === node) && !found.some((known) => covers(known, one))));
   }
-  return merged(found);
+  return merged(found.map((one) => withFault(one, found)));
+}
+
+/**
+ * Gives a problem the remedy of an injected fault that may cause it, and names that fault.
+ * @type {(one: Problem, all: Problem[]) => Problem}
+ */
+function withFault(one, all) {
+  const faults = all.filter(({ kind, nodes: [node] }) => kind === 'FAULT_INJECTED' && one.nodes.includes(node));
+  if (faults.length === 0 || !EFFECTS_OF_FAULTS.includes(one.kind)) return one;
+  const [{ remedy, runbook }] = faults;
+  return { ...one, cause: [one.cause, ...faults.map(({ summary }) => summary)].join('; '), remedy, runbook };
 }
 
 /**
@@ -95,13 +108,15 @@ function ofWorkers() {
   if (pools.list === null) return [pools.isFailure && cluster.lead !== null && ['warn', 'The pools are unknown', { view: 'workers' }]];
   /** @type {(some: Pool[]) => string} */
   const where = (some) => (some.length === 1 ? short(some[0].reader, 30) : count(some.length, 'pool'));
-  /** @type {(some: Pool[]) => Place} */
+  /** @type {(some: {reader: string, prefix: string}[]) => Place} */
   const place = ([{ reader, prefix }]) => ({ view: 'workers', reader, prefix });
   const failing = pools.list.filter((pool) => pool.failing > 0);
   const late = pools.list.filter(isLate);
+  const { unclaimed = [] } = pools;
   return [
     failing.length > 0 && ['bad', `${count(failing.reduce((sum, pool) => sum + pool.failing, 0), 'stream')} stuck in ${where(failing)}`, place(failing)],
     late.length > 0 && ['warn', `Work waits ${duration(Math.max(...late.map((pool) => pool.oldestWaitMs)))} in ${where(late)}`, place(late)],
+    unclaimed.length > 0 && ['warn', `Work may wait for ${unclaimed.length === 1 ? short(unclaimed[0].reader, 30) : count(unclaimed.length, 'reader')}`, place(unclaimed)],
   ];
 }
 

@@ -1,6 +1,6 @@
 // The timeline of one entry: when each node received, stored and fsynced it. The active master keeps
 // these events in memory for its newest entries.
-import { byId, entryText, h, ms, say, show } from './dom.js';
+import { byId, entryText, h, ms, say, short, show } from './dom.js';
 import { cluster, copiesOf, leader, nodes } from './cluster.js';
 import { isOfStream } from './logs.js';
 import { ask, pause } from './nodes.js';
@@ -12,13 +12,16 @@ const STEPS = [0, 1, 3, 10, 30, 100, 300, 1000, 3000, 10_000, 30_000, 100_000, 3
 const QUICK = 120;
 const SLOW = 1000;
 const NEWEST_EVERY = 500;
+/** How many characters of the entry the headline has. */
+const QUOTED = 60;
 const HEADS = [['appended', 'sequenced'], ['sent', 'sent'], ['stored', 'stored: readers see it'],
   ['durable', 'durable: on its disk'], ['retried', 'sent again']];
 
 /**
- * The shown entry: {sequence, attempt, chosen, record, failed, lost, began, sent}. attempt is null
+ * The shown entry: {sequence, attempt, chosen, record, failed, lost, isFrozen, began, sent}. attempt is null
  * unless this page appended the entry; chosen is false if the page shows the newest entry by itself;
- * lost tells that the log of a new master does not have the entry.
+ * lost tells that the log of a new master does not have the entry; isFrozen, that only this page
+ * still has its times, which therefore get no further events.
  */
 let shown = null;
 /** The last entry of the active master when this page last looked. */
@@ -28,7 +31,7 @@ let characterWidth = 1;
 
 /** Shows an entry, and updates it until it is durable on every node. */
 export function open(sequence, attempt = null, chosen = true) {
-  shown = { sequence, attempt, chosen, record: null, failed: null, lost: false, began: attempt?.began ?? null, sent: new Set() };
+  shown = { sequence, attempt, chosen, record: null, failed: null, lost: false, isFrozen: false, began: attempt?.began ?? null, sent: new Set() };
   if (chosen) draw();
   follow(shown);
 }
@@ -47,7 +50,7 @@ export function refresh(attempt) {
   if (shown?.attempt === attempt) draw();
 }
 
-const finished = (one) => one.record?.copies && one.record.copies.every((copy) => copy.durable);
+const finished = ({ isFrozen, record }) => (isFrozen ? record.committed : record?.copies?.every((copy) => copy.durable));
 
 async function follow(one) {
   let quiet = 0;
@@ -61,7 +64,8 @@ async function follow(one) {
       body.isOfStream = body.hash === one.record?.hash ? one.record?.isOfStream : !one.attempt && await isOfStream(leader(), body);
       const before = one.record?.timeline?.length ?? -1;
       // a new master does not know the times of entries that an earlier master sent
-      if (!body.timeline?.length) body.timeline = one.record?.timeline;
+      one.isFrozen = !body.timeline?.length && before > 0;
+      if (one.isFrozen) Object.assign(body, { timeline: one.record.timeline, copies: body.copies ?? one.record.copies });
       one.lost = one.attempt ? body.epoch !== one.attempt.epoch : isNewMaster && body.epoch !== one.record.epoch;
       if (!one.lost) one.record = body;
       one.failed = null;
@@ -79,7 +83,7 @@ async function follow(one) {
     if (shown !== one) return;
     draw();
     if (finished(one) && one.attempt?.state !== 'waiting') {
-      if (one.attempt) say(`entry ${one.sequence} is on the disk of every node`);
+      if (one.attempt && !one.isFrozen) say(`entry ${one.sequence} is on the disk of every node`);
       return;
     }
     await pause(quiet > 30 || one.failed ? SLOW : QUICK);
@@ -188,7 +192,7 @@ function bar(kind, from, to, x) {
   return h('span', { class: `bar ${kind}`, style: { left: `${x(from)}%`, width: `${Math.max(0.3, x(to) - x(from))}%` } });
 }
 
-function laneOf(id, lane, master, end, x, isLost) {
+function laneOf(id, lane, master, end, x, one) {
   const sent = id === master ? time(lane, 'appended') : time(lane, 'sent');
   const stored = time(lane, 'stored');
   const durable = time(lane, 'durable');
@@ -207,7 +211,7 @@ function laneOf(id, lane, master, end, x, isLost) {
   if (durable !== undefined) parts.push(`durable ${ms(durable)}`);
   if (parts.length === 0) {
     parts.push(lane.copy?.durable ? 'durable, time not remembered' : lane.copy?.stored ? 'stored, time not remembered'
-      : isLost ? 'never got it' : isDown(id) ? 'does not answer' : sent === undefined ? 'not sent yet' : 'on the way');
+      : isLost(one) ? 'never got it' : one.isFrozen ? 'time not remembered' : isDown(id) ? 'does not answer' : sent === undefined ? 'not sent yet' : 'on the way');
   }
   if (retries > 0) parts.push(retries === 1 ? 'sent again once' : `sent again ${retries} times`);
   return h('li', { class: 'lane', 'data-lane': id },
@@ -218,7 +222,7 @@ function laneOf(id, lane, master, end, x, isLost) {
 
 function headline(one, answer) {
   const { attempt, record } = one;
-  const text = [h('strong', {}, `Entry ${one.sequence}`), ' ', h('q', {}, entryText(record.message ?? '', record.isOfStream, 60))];
+  const text = [h('strong', {}, `Entry ${one.sequence}`), ' ', h('q', {}, entryText(record.message ?? '', record.isOfStream, QUOTED))];
   if (attempt) {
     const asked = `w=${attempt.w}${attempt.j ? '' : ', without j'}${attempt.timeoutMs === null ? '' : `, at most ${ms(attempt.timeoutMs)}`}`;
     text.push(h('span', { class: 'asked' }, asked));
@@ -232,6 +236,10 @@ function headline(one, answer) {
     } else if (attempt.state === 'answered') {
       text.push(h('span', { class: `verdict ${attempt.status === 201 ? 'ok' : 'warn'}` },
         attempt.status === 201 ? `✓ 201 reached this page after ${ms(attempt.took)}` : `! answered 202: in the log, w not met in time`));
+    } else {
+      const ending = attempt.state === 'left' ? 'no longer waiting' : attempt.status ? `answered ${attempt.status}` : 'no answer';
+      const fate = record.committed ? `committed in the log of ${leader() ?? 'the master'}` : 'not committed yet';
+      text.push(h('span', { class: 'verdict warn' }, `! ${ending}: ${fate}`));
     }
   }
   return h('p', { class: 'headline' }, text);
@@ -246,9 +254,23 @@ function events(record) {
         h('td', { class: 'number' }, event.ms === undefined ? '' : event.ms.toFixed(3)), h('td', {}, event.node), h('td', {}, event.event === 'appended' ? 'sequenced' : event.event))))));
 }
 
+/** Has the text of an entry that the headline shortens. It stays outside the timeline, which is drawn many times a second. */
+const whole = h('details', { class: 'events', id: 'whole-entry', hidden: true },
+  h('summary', {}, 'The whole entry'), h('pre', { role: 'group', 'aria-label': 'The whole entry', tabindex: 0 }));
+let wholeText = '';
+
+function drawWhole() {
+  const text = shown?.record?.message ?? '';
+  whole.hidden = text.length <= QUOTED;
+  if (!whole.open || text === wholeText) return;
+  wholeText = text;
+  whole.lastChild.textContent = short(text, Infinity);
+}
+
 export function draw() {
   const root = byId('timeline');
   const one = shown;
+  drawWhole();
   if (one?.attempt?.rolledBack && !one.record?.timeline?.length) {
     show(root, headline({ ...one, record: { message: one.attempt.message } }, null));
     return;
@@ -266,8 +288,12 @@ export function draw() {
     show(root, h('p', { class: 'empty' }, `Entry ${one.sequence} …`));
     return;
   }
+  if (one.attempt && !one.record.timeline?.length) {
+    show(root, headline(one, null), h('p', { class: 'empty' }, 'The active master does not remember the times of this entry.'));
+    return;
+  }
   if (!one.record.timeline || one.record.timeline.length === 0) {
-    show(root, h('p', { class: 'empty' }, `Entry ${one.sequence} `, h('q', {}, entryText(one.record.message ?? '', one.record.isOfStream, 60)),
+    show(root, h('p', { class: 'empty' }, `Entry ${one.sequence} `, h('q', {}, entryText(one.record.message ?? '', one.record.isOfStream, QUOTED)),
       ': only the master that is active now remembers times, and only of its newest entries.'));
     return;
   }
@@ -276,7 +302,7 @@ export function draw() {
   const began = one.record.timeline.find((event) => event.event === 'appended')?.at;
   const answer = answerOf(one, byNode);
   let end = latest * 1.12;
-  if (!finished(one)) {
+  if (!finished(one) && !one.isFrozen) {
     const now = one.began !== null ? performance.now() - one.began : began === undefined ? 0 : Date.now() - began;
     end = Math.max(end, now);
   }
@@ -294,7 +320,7 @@ export function draw() {
     headline(one, answer),
     h('div', { class: 'chart' },
       h('div', { class: 'overlay', 'aria-hidden': 'true' }, wouldAnswer, flag),
-      h('ol', { class: 'lanes' }, [...byNode].map(([id, lane]) => laneOf(id, lane, master, end, x, isLost(one)))),
+      h('ol', { class: 'lanes' }, [...byNode].map(([id, lane]) => laneOf(id, lane, master, end, x, one))),
       h('div', { class: 'axis', 'aria-hidden': 'true' }, ticks(end, x))),
     h('ul', { class: 'legend' }, HEADS.map(([kind, text]) => h('li', {}, h('span', { class: `sign ${kind}`, 'aria-hidden': 'true' }, SIGNS[kind]), ` ${text}`)), h('li', {}, h('code', {}, 'w=2'), ' enough copies for w=2')),
     events(one.record));
@@ -303,6 +329,11 @@ export function draw() {
 }
 
 export function start() {
+  byId('timeline').after(whole);
+  whole.addEventListener('toggle', () => {
+    if (whole.open && shown) shown.chosen = true; // or the next append would replace the text
+    drawWhole();
+  });
   byId('linear').addEventListener('change', draw);
   new ResizeObserver(() => requestAnimationFrame(fitLabels)).observe(byId('timeline'));
   setInterval(openNewest, NEWEST_EVERY);

@@ -8,7 +8,10 @@ import { hasNoWorker, isLate, nameOf, onPools, pools, wantedPool } from './pools
 import { link, onArrival, view } from './views.js';
 import { cell, empty, note, status, table, update } from './widgets.js';
 
-/** @import { Behind, Pool } from './documents.js' */
+/** @import { Behind, Pool, Unclaimed } from './documents.js' */
+
+/** Set from a click on a pool until the view has scrolled to its streams. */
+let isPoolClicked = false;
 
 /** @type {(one: {reader: string, prefix: string}, other: {reader: string, prefix: string} | null) => boolean} */
 const isSame = (one, other) => one.reader === other?.reader && one.prefix === other.prefix;
@@ -27,8 +30,8 @@ function poolRow(pool) {
   const isChosen = isSame(pool, wantedPool());
   return h('tr', { class: isChosen && 'chosen' },
     h('th', { scope: 'row' },
-      link({ view: 'workers', reader, prefix }, { 'aria-current': isChosen && 'true' }, short(reader, 60)),
-      h('div', { class: 'mark' }, prefix === '' ? 'all streams' : short(prefix, 60))),
+      link({ view: 'workers', reader, prefix }, { 'aria-current': isChosen && 'true' }, short(reader, Infinity)),
+      h('div', { class: 'mark' }, prefix === '' ? 'all streams' : short(prefix, Infinity))),
     h('td', { class: 'state' }, stateOf(pool)),
     cell('backlog', number(pool.appends)),
     cell('oldest wait', pool.streams === 0 ? '–' : duration(pool.oldestWaitMs)),
@@ -40,13 +43,18 @@ function streamRow({ reader, prefix }, stream) {
   const isChosen = stream.name === option('stream');
   return h('tr', { class: isChosen && 'chosen' },
     h('th', { scope: 'row' },
-      link({ view: 'workers', reader, prefix, stream: stream.name }, { 'aria-current': isChosen && 'true' }, short(stream.name, 80)),
+      link({ view: 'workers', reader, prefix, stream: stream.name }, { 'aria-current': isChosen && 'true' }, short(stream.name, Infinity)),
       stream.error && h('div', { class: 'mark cause' }, short(stream.error, 100))),
     h('td', { class: 'state' }, job.stateOf(stream)),
     cell('backlog', number(stream.lag)),
     cell('attempt', stream.attempt ? number(stream.attempt) : '–'),
     cell('waits', duration(stream.sinceMs)));
 }
+
+/** @param {Unclaimed} work */
+const unclaimedNote = ({ reader, prefix, streams }) => h('p', { class: 'note warn' }, h('strong', {}, 'Work may wait:'), ' ',
+  h('span', {}, link({ view: 'workers', reader, prefix }, {}, short(reader, Infinity)),
+    ` has at least ${count(streams, 'stream')} behind, and no worker has claimed at this master.`));
 
 function poolList() {
   const { list } = pools;
@@ -58,25 +66,31 @@ function poolList() {
 
 function draw() {
   if (view() !== 'workers') return;
-  const { list, problem } = pools;
+  const { list, unclaimed = [], problem } = pools;
   const chosen = pools.chosen && isSame(pools.chosen, wantedPool()) ? pools.chosen : null;
-  update(byId('pools'), problem !== null && note(pools.isFailure ? 'bad' : 'warn', '', short(problem, 400)), poolList());
+  update(byId('pools'), problem !== null && note(pools.isFailure ? 'bad' : 'warn', '', short(problem, 400)),
+    unclaimed.map(unclaimedNote), poolList());
   byId('backlog-panel').hidden = !list?.length;
   if (list?.length) drawBacklogs([...new Set([...(chosen ? [chosen] : []), ...list.toSorted((a, b) => b.appends - a.appends)].map(nameOf))]);
   byId('behind-panel').hidden = chosen === null;
   if (chosen) {
     const { behind, streams } = chosen;
-    update(byId('h-behind'), 'Unfinished streams ', h('span', { class: 'unit' }, short(nameOf(chosen), 80)));
+    update(byId('h-behind'), 'Unfinished streams ', h('span', { class: 'unit' }, short(nameOf(chosen), Infinity)));
     update(byId('behind-count'), behind.length < streams ? `The ${behind.length} most urgent of ${number(streams)}` : count(streams, 'stream'));
     update(byId('behind'), behind.length === 0
       ? empty('The workers have finished every append.')
       : table(['stream and error', 'state', '#backlog', '#attempt', '#waits'], behind.map((stream) => streamRow(chosen, stream))));
+    if (isPoolClicked) byId('behind-panel').scrollIntoView({ block: 'nearest' });
+    isPoolClicked = false;
   }
   job.draw(chosen);
 }
 
 export function start() {
   job.start();
+  byId('pools').addEventListener('click', ({ target }) => {
+    isPoolClicked = target instanceof HTMLAnchorElement;
+  });
   onPools(draw);
   onArrival(() => {
     draw();

@@ -16,6 +16,7 @@ import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
 import io.replog.it.harness.Wait;
 import java.io.IOException;
+import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
@@ -343,6 +344,71 @@ class DashboardIT {
 
     assertThat(cells(before + 2).nth(1)).hasText("after");
     ignoreErrors(".*502.*");
+  }
+
+  @Test
+  @Order(Integer.MAX_VALUE - 1)
+  void longEntriesShowOnEveryNode() {
+    page.navigate("about:blank");
+    long last = 0;
+    for (int i = 0; i < 10; i++) {
+      last = cluster.api().append(i + "x".repeat(900_000)).expect(201).sequence();
+    }
+    page.navigate(cluster.master().url().toString());
+
+    for (int i = 0; i < 10; i++) {
+      assertThat(page.locator("#logs").getByText(i + "x".repeat(78) + "…")).hasCount(3);
+      assertThat(page.locator("#logs").innerText()).doesNotContain("does not answer");
+    }
+    page.locator("#open-" + last).click();
+    page.locator("#whole-entry summary").click();
+    page.waitForFunction(
+        "document.querySelector('#whole-entry pre').textContent.length === 900001");
+    Chromium.closeWindow(page);
+    page = chromium.open(URI.create("about:blank"), 1280, ColorScheme.LIGHT);
+    for (int i = 0; i < 12; i++) {
+      cluster.api().append("the other tests' pages need not read the long entries").expect(201);
+    }
+    ignoreErrors(".*502.*");
+  }
+
+  @Test
+  void theFormAppendsOrSaysWhyNotAndKeepsARefusedText() {
+    Locator message = page.locator("#message");
+    long before = last();
+    message.press("Enter");
+    assertThat(page.locator("#append-obstacle")).hasText("Type a message first.");
+
+    for (String text : List.of("first", "second")) {
+      page.locator("#key").fill("ключ Р");
+      message.fill(text);
+      message.press("Enter");
+      assertThat(page.locator("#answers li").first())
+          .containsText(text.equals("first") ? "201" : "422");
+    }
+    assertThat(message).hasValue("second");
+    assertThat(page.locator("#key")).hasValue("ключ Р");
+    assertThat(page.locator("#append-obstacle")).isHidden();
+    assertThat(last()).isEqualTo(before + 1);
+    assertThat(cluster.api().get("/messages/" + last()).json().text("key")).isEqualTo("ключ Р");
+    ignoreErrors(".*422.*");
+
+    page.navigate("about:blank");
+    page.navigate(cluster.secondary(0).url().toString());
+    assertThat(page.locator("#append-hint")).isVisible();
+    message.fill("stays");
+    message.press("Enter");
+    assertThat(page.locator("#append-obstacle")).containsText("A secondary takes no appends");
+    assertThat(message).hasValue("stays");
+  }
+
+  @Test
+  void anAppendLeavesTheFocusOnALink() {
+    Locator link = node("secondary-1").locator("a");
+    link.focus();
+    long sequence = cluster.api().append("moves the numbers").expect(201).sequence();
+    assertThat(node("secondary-1").locator(".last dd")).hasText(String.valueOf(sequence));
+    assertThat(link).isFocused();
   }
 
   /** The character U+202E reverses the text after it. */

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
@@ -101,7 +102,104 @@ class DashboardProblemsIT {
     var _ = cluster.api().appendLater(Append.of("waits"));
     try (var shown = through(cluster.master())) {
       assertThat(shown.await("1 append has waited \\d+ s for master-0"))
-          .contains("master-0 delays every entry by 600000 ms");
+          .contains("master-0 delays every entry by 600000 ms")
+          .contains("Remedy: restart master-0 without its delay")
+          .doesNotContain("append with w=majority");
+    }
+  }
+
+  @Test
+  void anInjectedFaultIsAProblemAndTheRemedyOfWhatItCauses() {
+    TestCluster cluster = TestCluster.with(processes).secondaries(1).faults().make().start();
+    try (var shown = through(cluster.master())) {
+      cluster.api().put("/faults", "{\"errorRate\":1}").expect(200);
+      cluster.api().append("fails").expect(500);
+      String errors = " has an injected fault: 100 % errors";
+      assertThat(shown.await("master-0" + errors)).contains("Remedy: end the fault");
+      assertThat(shown.page.locator("#facts .state")).containsText("appends fail");
+      assertThat(
+              ReleasedJar.of("0.11.0", processes)
+                  .run("status", "--url", cluster.master().url().toString()))
+          .contains("Problem: master-0" + errors);
+
+      cluster.api().delete("/faults").expect(204);
+      cluster.secondary(0).api().put("/faults", "{\"errorRate\":1}").expect(200);
+      var _ = cluster.api().appendLater(Append.of("waits"));
+      String cause = "; secondary-0" + errors + ".";
+      assertThat(shown.await("secondary-0" + errors, "1 append has waited \\d+ s for secondary-0"))
+          .contains(cause, "Remedy: end the fault")
+          .doesNotContain("delay", "append with w=majority");
+      assertThat(shown.page.locator("#problems .bad")).containsText(cause + "RemedyEnd the fault");
+
+      shown.page.locator("[data-faults=secondary-0]").getByText("End faults").click();
+      assertThat(shown.page.locator("#stuck")).containsText("Nothing is stuck");
+      assertThat(shown.page.locator("#facts .state")).containsText("takes appends");
+    }
+  }
+
+  @Test
+  void afterAHandoverTheTimelineEndsAndOneClickRepeatsTheAppend() {
+    TestCluster cluster = TestCluster.with(processes).masters(2).faults().defaultTimeouts().make();
+    cluster.start().awaitWhole();
+    TestNode stalled = cluster.active();
+    try (var shown = through(stalled)) {
+      Page page = shown.page;
+      assertThat(page.locator("#send")).isEnabled();
+      stalled.api().put("/faults", "{\"fsyncDelayMs\":600000}").expect(200);
+      page.locator("#message").fill("once");
+      page.locator("#send").click();
+
+      Locator answer = page.locator("#answers li").first();
+      assertThat(answer).containsText("504");
+      TestNode next = cluster.otherMaster(stalled);
+      assertThat(page.locator(".verdict"))
+          .hasText("! answered 504: committed in the log of " + next.id());
+      assertThat(page.locator("[data-lane=secondary-0]")).containsText("durable");
+      String key = answer.locator("code").textContent();
+      assertThat(page.locator("#key")).hasValue(key);
+      Chromium.assertAccessible(page, "unknown outcome");
+
+      answer.getByText("Repeat").click();
+      assertThat(answer).containsText("201");
+      assertThat(page.locator(".verdict")).containsText("201");
+      assertThat(page.locator("#message")).isEmpty();
+      assertThat(next.api().messages()).containsExactly("once");
+      assertThat(next.api().get("/messages/1").json().text("key")).isEqualTo(key);
+    }
+    assertThat(chromium.newErrors())
+        .allMatch(error -> error.matches(".*status of (404|50[34]) .*"));
+  }
+
+  @Test
+  void workThatANewMasterDoesNotKnowMayWaitUntilItsPoolIsForgotten() {
+    TestCluster cluster = TestCluster.with(processes).secondaries(0).make().start();
+    TestNode master = cluster.master();
+    master.api().put("/v1/stream/orders/7", "1").expect(201);
+    String next =
+        master.api().post("/v1/claims/shipper?prefix=orders/", "").expect(200).json().text("next");
+    master.api().put("/v1/readers/shipper/orders/7", next).expect(204);
+    master.api().post("/v1/stream/orders/7", "2").expect(204);
+    master.process().kill();
+    master.start();
+    master.awaitReady();
+
+    try (var shown = through(master)) {
+      String line =
+          "Work may wait: shipper has at least 1 stream behind, and no worker has claimed at this"
+              + " master";
+      shown.page.locator("#stuck").getByText("Work may wait for shipper").click();
+      assertThat(shown.page.locator("#pools")).containsText(line);
+      assertThat(shown.page.locator("#behind")).containsText("orders/7");
+      assertThat(shown.status()).contains(line);
+      Chromium.assertAccessible(shown.page, "unclaimed work");
+
+      String url = master.url().toString();
+      assertThat(
+              processes.run("pool", "forget", "orders/", "--reader", "shipper", "--url", url).out())
+          .contains("has forgotten the pool of shipper");
+      assertThat(shown.page.locator("#stuck")).containsText("Nothing is stuck");
+      assertThat(shown.status()).doesNotContain("shipper");
+      assertThat(master.api().get("/v1/readers/shipper/orders/7").body()).isEqualTo(next);
     }
   }
 

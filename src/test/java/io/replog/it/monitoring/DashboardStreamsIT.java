@@ -1,12 +1,15 @@
 package io.replog.it.monitoring;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
+import com.microsoft.playwright.assertions.LocatorAssertions;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.ColorScheme;
 import io.replog.core.stream.StreamName;
@@ -15,7 +18,9 @@ import io.replog.it.harness.Processes;
 import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
 import io.replog.it.harness.Wait;
+import java.net.URI;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
@@ -213,6 +218,52 @@ class DashboardStreamsIT {
     assertThat(text).containsText("the end");
     assertThat(text).isFocused();
     assertThat(page.locator("#stream-state")).containsText("live");
+  }
+
+  @Test
+  void textShowsAsTextWhateverItsTypeAndCharset() {
+    @SuppressWarnings("ArrayRecordComponent") // compared only with itself
+    record Case(String type, byte[] body, String shown) {}
+    String mixed = "hello привіт";
+    List<Case> cases =
+        List.of(
+            new Case("application/x-www-form-urlencoded", mixed.getBytes(UTF_8), mixed),
+            new Case("application/yaml", "a: é".getBytes(UTF_8), "a: é"),
+            new Case("text/plain; charset=iso-8859-1", "café".getBytes(ISO_8859_1), "café"),
+            new Case("text/plain", "café noir".getBytes(ISO_8859_1), "café noir"),
+            new Case("text/plain; charset=utf-16", mixed.getBytes(UTF_16), mixed),
+            new Case("image/png", new byte[] {'P', 0x1a, 0}, "50 1a 00"));
+    page = chromium.open(URI.create("about:blank"), 1280, ColorScheme.LIGHT);
+    for (Case one : cases) {
+      String name = "typed/" + cases.indexOf(one);
+      cluster.api().send("PUT", "/v1/stream/" + name, one.type(), one.body()).expect(201);
+      page.navigate(cluster.master().url() + "/?view=streams&stream=" + name);
+      assertThat(page.locator("#stream-text")).hasText(one.shown());
+    }
+  }
+
+  @Test
+  void aPhoneShowsLongNamesWholeAndACutValueWithAWayToItsRest() {
+    String name = "wide/" + "n".repeat(90);
+    String value = "begin" + "v".repeat(25_000);
+    for (int i = 0; i < 8; i++) {
+      write("PUT", name + i, "text/plain", i == 0 ? value : "");
+    }
+    page =
+        chromium.open(
+            cluster.master().url().resolve("/?view=streams&prefix=wide/"), 390, ColorScheme.LIGHT);
+    Locator names = page.locator("#streams a");
+    assertThat(names.last()).hasText(name + 7);
+    names.first().click();
+
+    Locator text = page.locator("#stream-text");
+    assertThat(page.locator("#stream-note")).containsText("The text is cut");
+    assertThat(text).isInViewport(new LocatorAssertions.IsInViewportOptions().setRatio(0.99));
+    assertThat(page.locator("#stream-state")).containsText(name + 0);
+    page.locator("#stream-older").click();
+    assertThat(text).hasText(value);
+    assertThat(page.locator("#stream-note")).not().containsText("cut");
+    assertThat(page.evaluate("document.documentElement.scrollWidth")).isEqualTo(390);
   }
 
   /** Presses the focused button while its request gets another response, and awaits the note. */

@@ -177,6 +177,18 @@ class DashboardWorkersIT {
   }
 
   @Test
+  void aLongAppendIsCutUntilTheUserAsksForAll() {
+    String value = '"' + "v".repeat(25_000) + "end\"";
+    write("long/1", value);
+    open(master.url(), "?view=workers&reader=printer&prefix=long/&stream=long/1");
+    assertThat(page.locator("#job .content")).containsText("v…");
+
+    page.locator("#job-whole").click();
+    assertThat(page.locator("#job .content")).hasText(value);
+    assertThat(page.locator("#job-whole")).isHidden();
+  }
+
+  @Test
   void viewsSurviveAReloadAndTheBackButtonBehindAPathPrefix() {
     page = chromium.open(URI.create("about:blank"), 1280, ColorScheme.LIGHT);
     String root = master.url() + "/";

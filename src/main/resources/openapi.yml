@@ -2055,8 +2055,8 @@ components:
                 title: The request is not valid
                 status: 400
                 detail: >-
-                  unknown member "wait"; allowed are message, msg, messages, key, w, j, timeoutMs, expectedSequence,
-                  write_concern, writeConcern, wc
+                  unknown member "wait"; allowed are message, msg, messages, key, keys, w, j, timeoutMs,
+                  expectedSequence, write_concern, writeConcern, wc
     Trimmed:
       description: >-
         It was trimmed, or lies in a hole or an accepted gap of the archive; the log goes on with firstSequence.
@@ -2147,6 +2147,15 @@ components:
           minLength: 1
           maxLength: 200
           description: The idempotency key, in place of the header
+        keys:
+          type: array
+          minItems: 1
+          maxItems: 1000
+          items: {type: [string, "null"], minLength: 1, maxLength: 200}
+          description: >-
+            For replog import. The idempotency key of each message, or null. Needs expectedSequence and
+            deduplication=key. Such a batch is not atomic over a takeover, and its repetition gets 412. If
+            keys belong to earlier messages, the 422 lists their positions, from 0, in indexes
       additionalProperties: false
     StreamMessage:
       type: object

@@ -4,6 +4,7 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,6 +82,11 @@ public record Append(
 
   /** Returns the body of the request. It has the key only if the key does not fit a header. */
   public String json() {
+    return json(List.of());
+  }
+
+  /** Returns the body of an import's batch, with the keys of its messages if any has one. */
+  String json(List<@Nullable String> keys) {
     return Json.write(
         out -> {
           if (messages.size() == 1) {
@@ -89,6 +95,13 @@ public record Append(
             out.writeArrayFieldStart("messages");
             for (String message : messages) {
               out.writeString(message);
+            }
+            out.writeEndArray();
+          }
+          if (keys.stream().anyMatch(Objects::nonNull)) {
+            out.writeArrayFieldStart("keys");
+            for (String own : keys) {
+              out.writeString(own);
             }
             out.writeEndArray();
           }

@@ -244,6 +244,26 @@ public final class ReplogClient implements AutoCloseable {
                 entries.timeout()));
   }
 
+  /**
+   * Appends messages with an idempotency key each, for {@code replog import}. The call repeats the
+   * request after a lost response, which gets 412 if the log has some of the messages by then.
+   *
+   * @param messages needs an expected sequence, and has no key
+   * @param keys one for each message; null for a message without a key
+   */
+  public Appended importMessages(Append messages, List<@Nullable String> keys)
+      throws ClientException {
+    if (messages.expectedSequence() == null) {
+      throw new IllegalArgumentException("an import needs an expected sequence");
+    }
+    String json = messages.json(keys);
+    return retries.send(
+        Kind.REPEATABLE_WRITE,
+        node ->
+            appendOnce(
+                node, request(node, "POST", "/messages", json), messages, messages.timeout()));
+  }
+
   /** Starts a producer of messages with {@link Producer.Options#DEFAULT}. */
   public Producer<String, Appended> producer() {
     return producer(Producer.Options.DEFAULT);

@@ -1,5 +1,6 @@
 package io.replog.core;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The reason for which a master rejected an append before it assigned a sequence. */
@@ -41,7 +42,14 @@ public sealed interface Refusal {
   /** An earlier append used the same idempotency key for other messages. */
   record KeyReused(String key, long sequence) implements Refusal {}
 
-  /** An import of stream frames is not possible, or not like this. */
+  /**
+   * Some keys of an import's batch belong to earlier messages, in the log or in the batch.
+   *
+   * @param indexes the positions of these keys in the batch, from 0
+   */
+  record KeysReused(List<Integer> indexes) implements Refusal {}
+
+  /** An import of stream frames or of keys is not possible, or not like this. */
   record BadImport(String why) implements Refusal {}
 
   /** A cap, a cut or an erasure needs compaction, which the operator has turned off. */

@@ -296,10 +296,10 @@ class BackupCommandsTest {
 
   @Test
   void anOvertakenImportSaysWhatItHasStoredAndWhetherItCanContinue() throws IOException {
-    exported("a", "k");
+    exported("a".repeat(1 << 20), "k");
     exported("b", null);
     Files.writeString(file, lines());
-    for (int lastInLog : new int[] {2, 0}) {
+    for (int lastInLog : new int[] {3, 0}) {
       stubClusterLog("");
       node.answers(201, JSON, "{\"sequence\":1}").answers(412, PROBLEM, "{}");
       node.answers(200, JSON, VIEW.formatted("\"lastSequence\":" + lastInLog));
@@ -336,12 +336,70 @@ class BackupCommandsTest {
   }
 
   @Test
+  void messagesWithKeysTakeAsFewRequestsAsOthers() throws IOException {
+    for (int i = 1; i <= 1200; i++) {
+      exported("m" + i, i == 2 ? null : "k" + i);
+    }
+    Files.writeString(file, lines());
+    stubClusterLog("");
+    for (int first : new int[] {1, 501, 1001}) {
+      node.answers(201, JSON, "{\"sequence\":%d}".formatted(first));
+    }
+    allIsCommitted();
+
+    assertThat(replog("import", file.toString())).as(err.toString()).isZero();
+    assertThat(appends()).hasSize(3);
+    assertThat(appends().getFirst()).contains("\"keys\":[\"k1\",null,\"k3\",");
+    assertThat(appends().getLast()).contains("\"k1200\"]", "\"expectedSequence\":1001");
+  }
+
+  @Test
+  void reusedKeysCostABatchOneMoreRequest() throws IOException {
+    List.of("k", "k", "l", "k").forEach(key -> exported("a", key));
+    Files.writeString(file, lines());
+    stubClusterLog("");
+    node.answers(422, PROBLEM, "{\"type\":\"urn:replog:problem:key-reused\",\"indexes\":[1,3]}");
+    node.answers(201, JSON, "{\"sequence\":1}");
+    allIsCommitted();
+
+    assertThat(replog("import", file.toString())).as(err.toString()).isZero();
+    assertThat(appends()).hasSize(2).last().asString().contains("[\"k\",null,\"l\",null]");
+    assertThat(err.toString()).contains("2 entries were appended without their idempotency keys");
+  }
+
+  @Test
+  void afterALostResponseAnImportSendsWhatTheNextMasterLacks() throws IOException {
+    List.of("a", "b", "c").forEach(message -> exported(message, "k" + message));
+    Files.writeString(file, lines());
+    String stored = lines().substring(0, lines().indexOf("{\"sequence\":3"));
+    loseResponseAndShow(stored);
+    node.answers(201, JSON, "{\"sequence\":3}");
+    allIsCommitted();
+
+    assertThat(replog("import", file.toString())).as(err.toString()).isZero();
+    assertThat(appends()).hasSize(3);
+    assertThat(appends().getLast()).contains("\"c\",\"keys\":[\"kc\"]", "\"expectedSequence\":3");
+
+    loseResponseAndShow(stored.replace("kb", "of another client"));
+    assertThat(replog("import", file.toString())).isOne();
+    assertThat(err.toString()).contains("imported up to entry 1", "cannot continue");
+  }
+
+  private void loseResponseAndShow(String twoEntries) {
+    stubClusterLog("");
+    node.breaksOffAfter(201, JSON, "{").answers(412, PROBLEM, "{\"nextSequence\":3}");
+    node.answers(200, JSON, VIEW.formatted("\"committedSequence\":2"));
+    node.answers(200, NDJSON, twoEntries);
+  }
+
+  @Test
   void appendsEntryWithReusedKeyWithoutKey() throws IOException {
     exported("a", "k");
     exported("a", "k");
     exported("b", "k");
     Files.writeString(file, lines());
     stubClusterLog("");
+    node.answers(400, PROBLEM, "{}"); // to the batch with keys
     node.answers(201, JSON, "{\"sequence\":1}");
     node.answers(201, JSON, "{\"sequence\":1}", REPLAYED);
     node.answers(201, JSON, "{\"sequence\":2}");
@@ -351,7 +409,8 @@ class BackupCommandsTest {
     assertThat(replog("import", file.toString())).as(err.toString()).isZero();
     assertThat(err.toString()).contains("2 entries were appended without their idempotency keys");
     assertThat(appends().stream().map(append -> append.substring(0, 1)))
-        .containsExactly("k", "k", " ", "k", " ");
+        .containsExactly(" ", "k", "k", " ", "k", " ");
+    assertThat(err.toString()).contains("each key takes a request");
     assertThat(appends().getLast()).contains("\"expectedSequence\":3");
 
     // a second import accepts entries that were appended without their keys
@@ -363,7 +422,7 @@ class BackupCommandsTest {
         """);
     allIsCommitted();
     assertThat(replog("import", file.toString())).as(err.toString()).isZero();
-    assertThat(appends()).hasSize(5);
+    assertThat(appends()).hasSize(6);
   }
 
   @Test
@@ -372,6 +431,7 @@ class BackupCommandsTest {
     exported("a", "l");
     Files.writeString(file, lines());
     stubClusterLog("");
+    node.answers(400, PROBLEM, "{}"); // to the batch with keys
     node.answers(201, JSON, "{\"sequence\":1}");
     node.answers(201, JSON, "{\"sequence\":1}", REPLAYED);
     node.answers(201, JSON, "{\"sequence\":1}", REPLAYED);

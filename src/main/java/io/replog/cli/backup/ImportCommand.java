@@ -1,19 +1,14 @@
 package io.replog.cli.backup;
 
-import static java.util.Objects.requireNonNullElse;
-
 import io.replog.cli.access.ConnectionOptions;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ExitCodes;
 import io.replog.cli.terminal.Progress;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.cli.terminal.TextInput;
-import io.replog.client.Append;
-import io.replog.client.Appended;
 import io.replog.client.ClientException;
 import io.replog.client.ClusterView;
 import io.replog.client.CompactionStatus;
-import io.replog.client.ProblemException;
 import io.replog.client.Read;
 import io.replog.client.ReplogClient;
 import io.replog.config.StrictGzipInputStream;
@@ -28,13 +23,9 @@ import java.io.InputStream;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
 import java.nio.charset.CharacterCodingException;
-import java.time.Duration;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.zip.ZipException;
-import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
@@ -50,10 +41,6 @@ import picocli.CommandLine.Parameters;
             + " replog.streams.enabled=false.")
 public final class ImportCommand extends ReplogCommand {
   private static final String STANDARD_INPUT = "-";
-  private static final int MAX_BATCH_ENTRIES = 500;
-  private static final int MAX_BATCH_BYTES = 1 << 20;
-  private static final Duration TIMEOUT = Duration.ofMinutes(1);
-  private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
   @Parameters(
       index = "0",
@@ -73,10 +60,6 @@ public final class ImportCommand extends ReplogCommand {
   private long withoutKey;
 
   @Mixin private final ConnectionOptions node = new ConnectionOptions();
-
-  private interface Request {
-    Appended send() throws ClientException;
-  }
 
   @Override
   public Integer call() throws ClientException {
@@ -144,103 +127,16 @@ public final class ImportCommand extends ReplogCommand {
 
   private long load(ReplogClient client, ImportSource source, Progress progress)
       throws ClientException, IOException {
-    long next = compare(client, source) + 1;
-    List<String> batch = new ArrayList<>();
-    String batchKey = null;
-    long bytes = 0;
+    ImportBatches batches = new ImportBatches(client, compare(client, source), err());
     for (List<Entry> frame = source.nextFrame(); !frame.isEmpty(); frame = source.nextFrame()) {
-      String key = frame.getFirst().key();
-      long size = frame.stream().mapToLong(entry -> entry.payload().length).sum();
-      boolean full =
-          batch.size() + frame.size() > MAX_BATCH_ENTRIES || bytes + size > MAX_BATCH_BYTES;
-      // a key applies to a whole request
-      if (full || !Objects.equals(key, batchKey)) {
-        next = append(client, batch, batchKey, next);
-        bytes = 0;
-      }
-      frame.forEach(entry -> batch.add(entry.message()));
-      batchKey = key;
-      bytes += size;
-      if (key != null && !key.equals(StreamEntry.KEY)) {
-        next = append(client, batch, key, next);
-        bytes = 0;
-      }
-      long appended = next - 1;
-      progress.show(() -> "imported up to " + appended);
+      batches.add(frame);
+      progress.show(() -> "imported up to " + batches.lastSequence());
     }
-    next = append(client, batch, batchKey, next);
+    batches.flush();
     progress.clear();
-    ImportCheck.requireStreams(client, awaitCommitted(client, next - 1), source, err());
-    return next - 1;
-  }
-
-  /**
-   * Appends the batch and clears it. The cluster rejects the batch if its first entry would not get
-   * the expected sequence. Returns the next sequence.
-   */
-  private long append(ReplogClient client, List<String> batch, @Nullable String key, long sequence)
-      throws ClientException {
-    if (batch.isEmpty()) {
-      return sequence;
-    }
-    try {
-      return appendAt(client, batch, key, sequence);
-    } catch (ClientException e) {
-      if (e instanceof ProblemException refused && refused.problem().status() == 412) {
-        throw ImportCheck.overtaken(
-            sequence - 1, requireNonNullElse(client.cluster().lastSequence(), sequence));
-      }
-      err()
-          .printf(
-              "replog: imported up to entry %d; repeat the command to continue%n", sequence - 1);
-      throw e;
-    }
-  }
-
-  private long appendAt(
-      ReplogClient client, List<String> batch, @Nullable String key, long sequence)
-      throws ClientException {
-    long after = sequence + batch.size();
-    if (StreamEntry.KEY.equals(key)) {
-      Append frames = new Append(batch, "1", false, null, null, sequence);
-      var _ = send(() -> client.importStreamEntries(frames));
-      batch.clear();
-      return after;
-    }
-    Append withKey = new Append(batch, "1", false, null, key, sequence);
-    boolean appended = key != null && appendWithKey(client, withKey, sequence);
-    if (!appended) {
-      Append plain = new Append(batch, "1", false, null, null, sequence);
-      Appended result = send(() -> client.append(plain));
-      if (result.firstSequence() != sequence) {
-        throw new CommandFailedException(
-            ("entry %d has the same content as entry %d, so the cluster treats it as a retry;"
-                    + " import into a cluster with deduplication=key")
-                .formatted(sequence, result.firstSequence()));
-      }
-    }
-    if (key != null && !appended) {
-      withoutKey++;
-    }
-    batch.clear();
-    return after;
-  }
-
-  /**
-   * Appends a message with its idempotency key. Returns false if the cluster still knows the key
-   * from an earlier entry and therefore appended nothing. The exported log can contain a key twice
-   * because the original cluster had forgotten the key before its second use.
-   */
-  private static boolean appendWithKey(ReplogClient client, Append append, long sequence)
-      throws ClientException {
-    try {
-      return send(() -> client.append(append)).firstSequence() == sequence;
-    } catch (ProblemException e) {
-      if (e.problem().name().equals("key-reused")) {
-        return false;
-      }
-      throw e;
-    }
+    withoutKey += batches.withoutKey();
+    ImportCheck.requireStreams(client, batches.awaitCommitted(), source, err());
+    return batches.lastSequence();
   }
 
   /**
@@ -305,60 +201,5 @@ public final class ImportCommand extends ReplogCommand {
           "the cluster is not empty, and its log ends inside a write of a stream of " + name());
     }
     return last[0];
-  }
-
-  /**
-   * Waits until all entries are committed. The import appends with {@code w=1} and without fsync,
-   * which is faster.
-   */
-  private static ClusterView awaitCommitted(ReplogClient client, long last) throws ClientException {
-    long deadline = System.nanoTime() + TIMEOUT.toNanos();
-    while (true) {
-      ClusterView view = client.cluster();
-      Long committed = view.committedSequence();
-      if (committed != null && committed >= last) {
-        return view;
-      }
-      Long inLog = view.lastSequence();
-      boolean isActive = view.active() != null && view.node().equals(view.active().node());
-      if (isActive && inLog != null && inLog < last) {
-        throw ImportCheck.overtaken(last, inLog);
-      }
-      if (System.nanoTime() - deadline >= 0) {
-        throw new CommandFailedException(
-            ("all entries are appended, but only entries up to %s are committed. The master goes"
-                    + " on; repeat the command to wait for the others")
-                .formatted(committed));
-      }
-      pause();
-    }
-  }
-
-  /**
-   * Retries while the master is overloaded, for example because the token exceeds its rate, and
-   * while it starts compaction for the first cap or cut.
-   */
-  private static Appended send(Request request) throws ClientException {
-    long deadline = System.nanoTime() + TIMEOUT.toNanos();
-    while (true) {
-      try {
-        return request.send();
-      } catch (ProblemException e) {
-        if (!Set.of("overloaded", "not-active").contains(e.problem().name())
-            || System.nanoTime() - deadline >= 0) {
-          throw e;
-        }
-        pause();
-      }
-    }
-  }
-
-  private static void pause() {
-    try {
-      Thread.sleep(POLL_INTERVAL);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new CommandFailedException("interrupted; repeat the command to continue");
-    }
   }
 }

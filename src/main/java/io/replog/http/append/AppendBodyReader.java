@@ -39,6 +39,9 @@ public final class AppendBodyReader {
    */
   static final int MAX_MESSAGES = 100_000;
 
+  /** Most elements of {@code keys}. The node's thread builds a frame for each in one turn. */
+  private static final int MAX_KEYS = 1000;
+
   /** Query parameters that a JSON body may have too. */
   static final List<String> OPTIONS =
       List.of("w", "j", "timeoutMs", "expectedSequence", "write_concern", "writeConcern", "wc");
@@ -57,7 +60,8 @@ public final class AppendBodyReader {
       Stream.concat(OPTIONS.stream(), Stream.of(STATUS, BODY, IMPORT)).toList();
 
   private static final List<String> MEMBERS =
-      Stream.concat(Stream.of("message", "msg", "messages", "key"), OPTIONS.stream()).toList();
+      Stream.concat(Stream.of("message", "msg", "messages", "key", "keys"), OPTIONS.stream())
+          .toList();
   private static final Pattern MESSAGE_FIELD =
       Pattern.compile("[{,]\\s*+\"?(?:message|msg|messages)\"?\\s*+:");
   private static final String ALLOWED_CONCERN =
@@ -65,6 +69,7 @@ public final class AppendBodyReader {
           .formatted(WriteConcern.MAX_COPIES);
 
   private final List<byte[]> payloads = new ArrayList<>(1);
+  private final List<@Nullable String> keys = new ArrayList<>();
   private boolean isBatch;
 
   /** Name of the JSON field that had the messages, null before that field was read. */
@@ -100,7 +105,8 @@ public final class AppendBodyReader {
         reader.journal,
         reader.timeout,
         reader.expectedSequence,
-        reader.key);
+        reader.key,
+        reader.keys);
   }
 
   static boolean isImport(QueryParameters options) {
@@ -264,6 +270,7 @@ public final class AppendBodyReader {
         readMessages(value);
       }
       case "key" -> key = AppendHeaders.checkedKey(new String(value.payload(), UTF_8));
+      case "keys" -> readKeys(value);
       case "w", "write_concern", "writeConcern", "wc" -> {
         rejectRepeated(concern, name);
         concern = concern("", name, value.keyword());
@@ -312,6 +319,18 @@ public final class AppendBodyReader {
     }
     if (payloads.isEmpty()) {
       throw value.invalidValue("must have at least one message");
+    }
+  }
+
+  private void readKeys(StrictJsonReader value) throws IOException {
+    if (value.token() == JsonToken.START_ARRAY) {
+      while (keys.size() <= MAX_KEYS && value.next() != JsonToken.END_ARRAY) {
+        boolean isNull = value.token() == JsonToken.VALUE_NULL;
+        keys.add(isNull ? null : AppendHeaders.checkedKey(value.text()));
+      }
+    }
+    if (keys.isEmpty() || keys.size() > MAX_KEYS) {
+      throw value.invalidValue("must be a list of 1 to " + MAX_KEYS + " strings or nulls");
     }
   }
 

@@ -167,7 +167,7 @@ public final class AppendMetrics {
       case Refusal.DiskFailed refusal -> Reason.DISK_FAILED;
       case Refusal.SequenceMismatch refusal -> Reason.SEQUENCE_MISMATCH;
       case Refusal.BadImport _, Refusal.CompactionOff _ -> Reason.SEQUENCE_MISMATCH;
-      case Refusal.KeyReused refusal -> Reason.KEY_REUSED;
+      case Refusal.KeyReused _, Refusal.KeysReused _ -> Reason.KEY_REUSED;
       case Refusal.TooManyCopies refusal -> Reason.TOO_MANY_COPIES;
       case Refusal.NoEvidence refusal -> Reason.NO_EVIDENCE;
     };

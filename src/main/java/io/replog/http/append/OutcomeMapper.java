@@ -93,6 +93,10 @@ final class OutcomeMapper {
               .with("key", key)
               .with("sequence", sequence)
               .response();
+      case Refused(Refusal.KeysReused(var indexes)) ->
+          new Problem(Kind.KEY_REUSED, indexes.size() + " of the keys belong to earlier messages")
+              .with("indexes", indexes)
+              .response();
       case Refused(TooManyCopies(int asked, int declared)) ->
           new Problem(
                   Kind.INVALID_REQUEST,

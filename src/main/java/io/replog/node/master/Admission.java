@@ -8,6 +8,10 @@ import io.replog.core.WriteConcern;
 import io.replog.core.stream.StreamEntry;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.stream.StreamImport;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -73,6 +77,9 @@ final class Admission {
     if (refusal != null) {
       return reject(refusal);
     }
+    if (!request.keys().isEmpty()) {
+      return checkKeys(request, keepFrom);
+    }
     Decision duplicate = isImport ? null : appends.findDuplicate(request, keepFrom);
     if (duplicate != null) {
       return duplicate;
@@ -83,6 +90,37 @@ final class Admission {
 
   static Decision reject(Refusal refusal) {
     return new Decision.Rejected(new AppendOutcome.Refused(refusal));
+  }
+
+  /**
+   * Admits an import's batch only if all its keys are free. The master never replays such a batch,
+   * because a takeover may have kept only its first frames. A repetition fails at its expected
+   * sequence instead, so that check takes precedence over the keys.
+   */
+  private Decision checkKeys(AppendRequest request, long keepFrom) {
+    if (context.config().deduplicateByContent()) {
+      return reject(new Refusal.BadImport("a batch with \"keys\" needs deduplication=key"));
+    }
+    Set<String> seen = new HashSet<>();
+    List<Integer> reused = new ArrayList<>();
+    int index = 0;
+    for (AppendRequest part : request.parts()) {
+      if (part.key() != null) {
+        Decision known = appends.findDuplicate(part, keepFrom);
+        if (known instanceof Decision.Rejected(AppendOutcome.Refused(Refusal.NotActive _))) {
+          return known;
+        }
+        if (!seen.add(part.key()) || known != null) {
+          reused.add(index);
+        }
+      }
+      index += part.payloads().size();
+    }
+    Refusal refusal = checkAvailable(request);
+    if (refusal != null) {
+      return reject(refusal);
+    }
+    return reused.isEmpty() ? new Decision.Admitted() : reject(new Refusal.KeysReused(reused));
   }
 
   /** Refuses a write concern that can never be met. */

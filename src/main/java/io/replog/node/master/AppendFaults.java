@@ -31,7 +31,8 @@ record AppendFaults(FaultGate faults, Appends appends) {
             request.timeout(),
             request.expectedSequence(),
             request.key(),
-            request.token());
+            request.token(),
+            request.keys());
     long sequence = appends.nextSequence();
     Cancellable handle =
         appends.assignSequence(

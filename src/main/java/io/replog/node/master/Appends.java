@@ -340,6 +340,8 @@ final class Appends {
     Earlier identified = null;
     if (StreamImport.isImport(request)) {
       StreamImport.frames(request).forEach(payloads -> addFrame(request, payloads, timestamp));
+    } else if (!request.keys().isEmpty()) {
+      request.parts().forEach(part -> addFrame(part, part.payloads(), timestamp));
     } else {
       identified = addFrame(request, request.payloads(), timestamp);
     }

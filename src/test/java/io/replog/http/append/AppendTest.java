@@ -75,6 +75,47 @@ class AppendTest {
   }
 
   @Test
+  void theBatchOfAnImportHasAKeyForEachMessage() {
+    node.outcome = _ -> new AppendOutcome.Refused(new Refusal.KeysReused(List.of(1)));
+
+    Answer answer =
+        post("{\"messages\":[\"a\",\"b\"],\"keys\":[null,\"ключ\"],\"expectedSequence\":7}");
+
+    assertThat(node.appends.getFirst().keys()).containsExactly(null, "ключ");
+    assertThat(answer.status()).isEqualTo(422);
+    assertThat(answer.json()).containsEntry("indexes", List.of(1));
+  }
+
+  @Test
+  void keysThatDoNotFitTheirRequestGet400() {
+    String expected = ",\"expectedSequence\":1";
+    Map.of(
+            "[\"k\"]",
+            "needs expectedSequence",
+            "[\"k\",\"l\"]" + expected,
+            "one for each of the 1 messages",
+            "[\"k\"],\"key\":\"l\"" + expected,
+            "key of the whole request",
+            "[\"\"]" + expected,
+            "1 to 200 characters",
+            "[7]" + expected,
+            "a string",
+            "[]" + expected,
+            "1 to 1000",
+            "\"k\"" + expected,
+            "1 to 1000",
+            "[" + "null,".repeat(1000) + "null]" + expected,
+            "1 to 1000")
+        .forEach(
+            (keys, why) -> {
+              Answer answer = post("{\"message\":\"a\",\"keys\":" + keys + "}");
+              assertThat(answer.status()).as(keys).isEqualTo(400);
+              assertThat(answer.body()).contains(why);
+            });
+    assertThat(node.appends).isEmpty();
+  }
+
+  @Test
   void appendThatTimesOutGets202() {
     node.outcome = request -> appended(request.concern(), false, false);
 

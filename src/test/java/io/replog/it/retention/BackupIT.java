@@ -66,6 +66,28 @@ class BackupIT {
     assertFails(export(from, file), "line 703: the hash of entry 703 does not match");
   }
 
+  @Test
+  void anImportKeepsTheKeysIfTheMasterComparesContents() throws IOException {
+    TestCluster from = TestCluster.with(processes).secondaries(0).make().start();
+    from.api().append(Append.of("a").key("k"));
+    from.api().append(Append.batch(List.of("b", "c")));
+    from.api().append(Append.of("d").key("l"));
+    Path file = from.master().data().resolveSibling("backup.ndjson");
+    assertThat(export(from, file).exitCode()).isZero();
+    TestCluster to =
+        TestCluster.with(processes)
+            .secondaries(0)
+            .setting("REPLOG_DEDUPLICATION", "content")
+            .make()
+            .start();
+
+    Processes.Finished imported = load(to, file);
+
+    assertThat(imported.exitCode()).as(imported.err()).isZero();
+    assertThat(imported.err()).contains("each key takes a request");
+    assertSameMessages(from, to);
+  }
+
   private static void assertFails(Processes.Finished command, String why) {
     assertThat(command.exitCode()).isNotZero();
     assertThat(command.err()).contains(why);

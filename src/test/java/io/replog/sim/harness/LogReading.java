@@ -62,7 +62,7 @@ public final class LogReading {
   }
 
   /** Returns the entries from one sequence to another. */
-  static List<Entry> of(SimNode node, long from, long upTo) {
+  public static List<Entry> of(SimNode node, long from, long upTo) {
     List<Entry> shown = new ArrayList<>();
     LogCursor cursor = node.node().log().cursor(from);
     while (cursor.nextSequence() <= upTo) {

@@ -48,7 +48,9 @@ def java() -> str:
 
 
 def build_jar() -> None:
+    """Also waits for the class cache of the commands, which the first command has made in the background."""
     subprocess.run([REPLOG, "--version"], check=True, stdout=subprocess.DEVNULL)
+    wait_for("the class cache of the commands", lambda: not any(HOME.glob("target/classes-of-commands*/making")))
 
 
 def scratch(stack: contextlib.ExitStack) -> Path:

@@ -27,6 +27,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import javax.net.ssl.SSLHandshakeException;
+import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,6 +88,9 @@ final class Transport implements AutoCloseable {
     this.credentials = credentials;
     HttpClient.Builder builder =
         HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(connectTimeout);
+    if (!ReplogClient.isHttps(url)) {
+      builder.sslParameters(new SSLParameters()); // or the JDK would set up TLS to get its defaults
+    }
     this.http =
         builder.sslContext(StrictSslContext.following(() -> credentials.get().tls())).build();
   }

@@ -26,21 +26,28 @@ public final class StrictSslContext extends SSLContext {
     super(new Spi(inner, filter), inner.get().getProvider(), inner.get().getProtocol());
   }
 
+  private StrictSslContext(Supplier<SSLContext> inner) {
+    super(new Spi(inner, null), null, "TLS");
+  }
+
   /**
    * Adds the check to a context.
    *
    * @param context an initialized context; null: the JDK's default
    */
   public static SSLContext of(@Nullable SSLContext context) {
-    return context instanceof StrictSslContext ? context : following(() -> context);
+    return context instanceof StrictSslContext
+        ? context
+        : new StrictSslContext(() -> orDefault(context), null);
   }
 
   /**
    * Like {@link #of}, but each new connection uses the context that is current then. So an HTTP
-   * client can change its authorities while its other connections stay open.
+   * client can change its authorities while its other connections stay open. The result names no
+   * provider, so that a client without TLS never loads the JDK's authorities.
    */
   public static SSLContext following(Supplier<@Nullable SSLContext> current) {
-    return new StrictSslContext(() -> orDefault(current.get()), null);
+    return new StrictSslContext(() -> orDefault(current.get()));
   }
 
   private static SSLContext orDefault(@Nullable SSLContext context) {

@@ -7,6 +7,7 @@ import io.netty.util.internal.PlatformDependent;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
@@ -43,6 +44,8 @@ class ScriptTest {
     Files.copy(Path.of("replog"), directory.resolve("replog"));
     Files.createDirectories(directory.resolve("src/image"));
     Files.copy(Path.of("src/image/train"), directory.resolve("src/image/train"));
+    Files.createDirectories(directory.resolve("src/main"));
+    Files.createFile(directory.resolve("pom.xml"));
     Files.createDirectories(directory.resolve("target"));
     Files.writeString(directory.resolve("target/replog.jar"), "jar");
     Path jdk = Files.createDirectories(directory.resolve("jdk/bin")).getParent();
@@ -76,6 +79,7 @@ class ScriptTest {
         new ProcessBuilder("/bin/sh", "-c", closedInput, directory.resolve("replog").toString());
     start.environment().put("PATH", directory + ":" + System.getenv("PATH"));
     start.environment().put("REPLOG_JAVA_HOME", jdk.toString());
+    start.environment().put("REPLOG_COLLECT_CLASSES", "false");
     return start.redirectErrorStream(true);
   }
 
@@ -108,6 +112,59 @@ class ScriptTest {
     assertThat(script(jdk, "cluster").start().waitFor(30, TimeUnit.SECONDS)).isTrue();
 
     assertThat(calls(jdk)).singleElement().asString().contains("-XX:AOTCache=" + classes);
+  }
+
+  @Test
+  void aCommandHasItsOwnClassCacheMadeAndUsesItOnlyWithTheSameJar() throws Exception {
+    Path jdk = install();
+    program("src/image/train", "echo \"$3\" >\"$2\"\n");
+    Path classes = cacheOfCommands(jdk).resolve("replog.aot");
+    ProcessBuilder start = script(jdk, "status");
+    start.environment().put("REPLOG_COLLECT_CLASSES", "true");
+
+    assertThat(output(start, 0)).isEmpty();
+    awaitTraining(jdk);
+    assertThat(classes).hasContent("commands");
+    assertThat(output(start, 0)).isEmpty();
+
+    ProcessBuilder withOwnOption = script(jdk, "status");
+    withOwnOption.environment().put("JAVA_TOOL_OPTIONS", "-Xshare:off");
+    assertThat(output(withOwnOption, 0)).isEmpty();
+    Files.setLastModifiedTime(classes, FileTime.fromMillis(0));
+    assertThat(output(script(jdk, "status"), 0)).isEmpty();
+    assertThat(calls(jdk))
+        .hasSize(4)
+        .filteredOn(call -> call.contains("-XX:AOTCache=" + classes))
+        .hasSize(1);
+  }
+
+  @Test
+  void aCommandSaysNothingOfAClassCacheThatCannotBeMade() throws Exception {
+    Path jdk = install();
+    program("src/image/train", "echo run >>\"${0%/*}/runs\"; exit 1\n");
+    ProcessBuilder start = script(jdk, "status");
+    start.environment().put("REPLOG_COLLECT_CLASSES", "true");
+
+    Files.createFile(cacheOfCommands(jdk)); // no directory can have this name now
+    assertThat(output(start, 0)).isEmpty();
+    Files.delete(cacheOfCommands(jdk));
+    for (int attempt = 0; attempt < 4; attempt++) {
+      assertThat(output(start, 0)).isEmpty();
+      awaitTraining(jdk);
+    }
+
+    assertThat(directory.resolve("src/image/runs")).hasContent("run\nrun\nrun");
+    assertThat(calls(jdk)).hasSize(5).noneMatch(call -> call.contains("AOTCache"));
+  }
+
+  private Path cacheOfCommands(Path jdk) {
+    return directory.resolve("target/classes-of-commands" + jdk.toString().replace('/', '-'));
+  }
+
+  private void awaitTraining(Path jdk) {
+    Awaitility.await()
+        .atMost(Duration.ofSeconds(30))
+        .until(() -> !Files.exists(cacheOfCommands(jdk).resolve("making")));
   }
 
   @Test

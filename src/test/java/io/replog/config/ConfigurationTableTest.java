@@ -93,7 +93,7 @@ class ConfigurationTableTest {
         | `REPLOG_JAVA_HOME` |  | The JDK, tried first. |
         | `REPLOG_HEAP` | `384m` | The maximum heap size. |
         | `REPLOG_JAVA_OPTS` |  | Additional JVM options, separated by spaces. |
-        | `REPLOG_COLLECT_CLASSES` | `true` | `false`: do not create the class cache, which halves the start time of a node. |
+        | `REPLOG_COLLECT_CLASSES` | `true` | `false`: do not create the class caches, which halve the start time of nodes and commands. |
         """;
   }
 

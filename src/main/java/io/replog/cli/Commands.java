@@ -34,6 +34,7 @@ import io.replog.cli.terminal.ExitCodes;
 import io.replog.cli.terminal.Failure;
 import io.replog.cli.terminal.StandardStreams;
 import io.replog.cli.terminal.TerminalWriter;
+import io.replog.cli.terminal.Utf8Output;
 import io.replog.config.NodeKind;
 import io.replog.config.NodeRunner;
 import io.replog.config.Spelling;
@@ -44,7 +45,6 @@ import java.io.OutputStream;
 import java.io.OutputStreamWriter;
 import java.io.PrintStream;
 import java.io.PrintWriter;
-import java.io.Writer;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -315,7 +315,8 @@ public final class Commands {
   }
 
   private static PrintWriter utf8(OutputStream out, boolean terminal) {
-    Writer text = new OutputStreamWriter(out, StandardCharsets.UTF_8);
-    return terminal ? new TerminalWriter(text) : new PrintWriter(text, true);
+    return terminal
+        ? new TerminalWriter(new OutputStreamWriter(out, StandardCharsets.UTF_8))
+        : new Utf8Output(out);
   }
 }

@@ -94,7 +94,8 @@ final class RecordStream implements AutoCloseable {
   }
 
   LogRecord record(String text) throws BadAnswerException {
-    return transport.parse(response, text, LogRecord::of);
+    LogRecord usual = RecordLine.parse(text);
+    return usual == null ? transport.parse(response, text, LogRecord::of) : usual;
   }
 
   /** Parses the data of an event, like {@link Transport#parse}. */

@@ -158,6 +158,28 @@ class BackupCommandsTest {
         .allMatch(line -> line.contains(message) && !line.contains("\u2028"));
   }
 
+  /** Only the first line of a file always passes through the JSON generator. */
+  @Test
+  void aLineEscapesEachCharacterAtEachPlace() throws IOException {
+    for (char special = 0; special <= 0x85; special++) {
+      for (int at = 0; at < 10; at++) {
+        String text = "x".repeat(at) + special + "x".repeat(9 - at);
+        for (Entry entry :
+            List.of(
+                new Entry(2, 1, 5, null, text.getBytes(UTF_8), BEFORE_ALL),
+                new Entry(2, 1, 5, text, new byte[0], BEFORE_ALL))) {
+          var first = new ByteArrayOutputStream();
+          var later = new ByteArrayOutputStream();
+          new EntryJsonLine(entry, BEFORE_ALL).write(first);
+          new EntryJsonLine(entry, null).write(later);
+          assertThat(later.toString(UTF_8))
+              .isEqualTo(
+                  first.toString(UTF_8).replace(",\"previousHash\":\"" + BEFORE_ALL + '"', ""));
+        }
+      }
+    }
+  }
+
   @Test
   void anExportSaysWhyItCannotCreateItsFile() {
     assertThat(replog("export", "--file", file.resolve("below").toString())).isEqualTo(1);

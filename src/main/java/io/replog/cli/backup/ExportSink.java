@@ -1,11 +1,11 @@
 package io.replog.cli.backup;
 
 import io.replog.cli.terminal.CheckedOutput;
+import io.replog.cli.terminal.Utf8Output;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
-import java.nio.charset.StandardCharsets;
 
 /** Receives the lines of an export. */
 interface ExportSink {
@@ -44,7 +44,7 @@ interface ExportSink {
   record ToOutput(PrintWriter out) implements ExportSink {
     @Override
     public void write(byte[] lines) {
-      out.write(new String(lines, StandardCharsets.UTF_8));
+      Utf8Output.print(out, lines);
       CheckedOutput.check(out);
     }
 

@@ -6,11 +6,14 @@ import io.replog.cli.terminal.ExitCodes;
 import io.replog.cli.terminal.OutputFormat;
 import io.replog.cli.terminal.ReplogCommand;
 import io.replog.cli.terminal.TerminalWriter;
+import io.replog.cli.terminal.Utf8Output;
 import io.replog.client.ClientException;
 import io.replog.client.LogReader;
 import io.replog.client.Read;
 import io.replog.client.ReplogClient;
+import java.io.ByteArrayOutputStream;
 import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -20,11 +23,8 @@ import picocli.CommandLine.Option;
 /** {@code replog read}. */
 @Command(name = "read", description = "Prints the messages on a node, one per line.")
 public final class ReadCommand extends ReplogCommand {
-  /**
-   * Number of messages after which the command checks again that its output can be written. A check
-   * flushes the output, which would be slow after each message.
-   */
-  private static final int CHECK_INTERVAL = 1000;
+  private static final int BLOCK_BYTES = 1 << 16;
+  private static final int BLOCK_MESSAGES = 1000;
 
   /** Read concerns. The names are those of the HTTP API. */
   enum Concern {
@@ -84,22 +84,36 @@ public final class ReadCommand extends ReplogCommand {
         log.copyTo(read, since, TerminalWriter.escaping(out));
         out.println();
       } else {
-        long[] printed = {0};
-        EntryLabels labels = new EntryLabels();
-        log.read(
-            read,
-            since,
-            record -> {
-              out.write(TerminalWriter.escapeLine(out, labels.textOf(record)));
-              out.write('\n');
-              if (++printed[0] % CHECK_INTERVAL == 0) {
-                CheckedOutput.check(out);
-              }
-            });
+        printMessages(log, read, since, out);
       }
     } finally {
       out.flush();
     }
     return ExitCodes.DONE;
+  }
+
+  /** Prints in blocks, and ends after the first block that cannot be written. */
+  private static void printMessages(
+      LogReader log, Read read, @Nullable Instant since, PrintWriter out) throws ClientException {
+    EntryLabels labels = new EntryLabels();
+    ByteArrayOutputStream block = new ByteArrayOutputStream();
+    long[] printed = {0};
+    try {
+      log.read(
+          read,
+          since,
+          record -> {
+            String text = TerminalWriter.escapeLine(out, labels.textOf(record));
+            block.writeBytes(text.getBytes(StandardCharsets.UTF_8));
+            block.write('\n');
+            if (++printed[0] % BLOCK_MESSAGES == 0 || block.size() >= BLOCK_BYTES) {
+              Utf8Output.print(out, block.toByteArray());
+              block.reset();
+              CheckedOutput.check(out);
+            }
+          });
+    } finally {
+      Utf8Output.print(out, block.toByteArray());
+    }
   }
 }

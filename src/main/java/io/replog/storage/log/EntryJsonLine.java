@@ -11,6 +11,9 @@ import io.replog.json.JsonFactories;
 import io.replog.json.LineSeparators;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.lang.invoke.MethodHandles;
+import java.lang.invoke.VarHandle;
+import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.HashSet;
 import java.util.Locale;
@@ -29,8 +32,54 @@ public record EntryJsonLine(Entry entry, @Nullable Hash previousHash) {
   /** Maximum length of a line: a message of 1 MiB with every byte escaped, and the other fields. */
   public static final int MAX_BYTES = 7 << 20;
 
+  private static final VarHandle LONG =
+      MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.nativeOrder());
+  private static final long EVERY_BYTE = 0x0101010101010101L;
+
   /** Writes the line and its newline. */
   public void write(ByteArrayOutputStream out) throws IOException {
+    String key = entry.key();
+    if (previousHash != null || !isPlain(entry.payload()) || (key != null && !isPlain(utf8(key)))) {
+      writeEscaped(out);
+      return;
+    }
+    out.writeBytes(
+        utf8(
+            ("{\"sequence\":" + entry.sequence() + ",\"epoch\":" + entry.epoch())
+                + (",\"timestamp\":" + entry.timestamp() + ",\"message\":\"")));
+    out.writeBytes(entry.payload());
+    if (key != null) {
+      out.writeBytes(utf8("\",\"key\":\"" + key));
+    }
+    out.writeBytes(utf8("\",\"hash\":\"" + entry.hash() + "\"}\n"));
+  }
+
+  private static byte[] utf8(String text) {
+    return text.getBytes(StandardCharsets.UTF_8);
+  }
+
+  /** Returns whether a text is ASCII that needs no escape. Checks eight bytes at a time. */
+  private static boolean isPlain(byte[] text) {
+    int at = 0;
+    for (; at <= text.length - Long.BYTES; at += Long.BYTES) {
+      long eight = (long) LONG.get(text, at);
+      // each subtraction sets the high bit of a byte that is too small
+      long found =
+          eight
+              | (eight - EVERY_BYTE * ' ')
+              | ((eight ^ (EVERY_BYTE * '"')) - EVERY_BYTE)
+              | ((eight ^ (EVERY_BYTE * '\\')) - EVERY_BYTE);
+      if ((found & (EVERY_BYTE << 7)) != 0) {
+        return false;
+      }
+    }
+    while (at < text.length && text[at] >= ' ' && text[at] != '"' && text[at] != '\\') {
+      at++;
+    }
+    return at == text.length;
+  }
+
+  private void writeEscaped(ByteArrayOutputStream out) throws IOException {
     byte[] payload = entry.payload();
     String message = entry.message();
     // ASCII needs neither an encoder nor a search for line separators

@@ -1,4 +1,4 @@
-// Appends to replog exactly once and follows its log, also over a failover. Node.js 18 or later, or a browser.
+// Appends to replog exactly once and follows its log, also over a failover. Node.js 26 or later, or a browser.
 //
 //   export REPLOG_URL=http://localhost:8080,http://localhost:8081   # the master and its standbys
 //   node replog.mjs append MESSAGE...
@@ -49,7 +49,7 @@ export class Replog {
       if (committed.key === key) throw new Error('an entry with its key has replaced it');
       return await this.append(message, key); // a new master has removed the message
     } catch (failure) {
-      throw new Error(`the message had got the sequence ${sequence}, and may be stored: ${failure}`);
+      throw new Error(`the message had got the sequence ${sequence}, and may be stored: ${failure}`, { cause: failure });
     }
   }
 
@@ -101,7 +101,7 @@ export class Replog {
         const mayPass = status >= 500 || [408, 421, 429, 499].includes(status);
         throw mayPass ? new Error(`${status} ${text}`) : new Refused(`${status} ${text}`);
       } catch (failure) {
-        if (failure instanceof Refused && isInDoubt) throw new Error(`an earlier attempt may be stored: ${failure.message}`);
+        if (failure instanceof Refused && isInDoubt) throw new Error(`an earlier attempt may be stored: ${failure.message}`, { cause: failure });
         if (failure instanceof Refused) throw failure;
         if (url === this.urls[0]) this.#nextNode(); // unless a parallel call has moved on
         await new Promise((resume) => setTimeout(resume, 500));

@@ -25,6 +25,7 @@ jobs:
       - uses: actions/checkout@df4cb1c069e1874edd31b4311f1884172cec0e10 # v6.0.3
         with:
           persist-credentials: false
+      - uses: ./.github/actions/runtimes
       - id: list
         shell: bash # with pipefail
         run: | # `core` has all tests of `chart`, and the job `deployments` runs the other two
@@ -50,6 +51,7 @@ jobs:
           distribution: temurin
           java-version: "25"
           cache: maven
+      - uses: ./.github/actions/runtimes
       - name: Install micromamba, with which the tests get their S3 servers
         run: |
           "$CONDA/bin/conda" create -y -q -p "$RUNNER_TEMP/mamba" --override-channels -c conda-forge micromamba=2.9.0
@@ -71,6 +73,7 @@ jobs:
           distribution: temurin
           java-version: "25"
           cache: maven
+      - uses: ./.github/actions/runtimes
       - run: mvn -B -ntp verify
 
   vulnerabilities:
@@ -106,6 +109,7 @@ jobs:
           distribution: temurin
           java-version: "25"
           cache: maven
+      - uses: ./.github/actions/runtimes
       - name: Install Helm 3, Helm 4 and Skaffold
         working-directory: ${{ runner.temp }}
         run: |

@@ -37,6 +37,7 @@ jobs:
           distribution: temurin
           java-version: "25"
           cache: maven
+      - uses: ./.github/actions/runtimes
       - id: names
         run: |
           version=${GITHUB_REF_NAME#v}

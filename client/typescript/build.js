@@ -12,7 +12,7 @@ const tsc = "node_modules/typescript/bin/tsc";
 if (!existsSync(tsc)) run("npm ci --prefix . --global=false --include=dev --ignore-scripts --no-audit --no-fund");
 for (const directory of ["dist", "cjs"]) rmSync(directory, { recursive: true, force: true });
 run(`node ${tsc}`);
-run(`node ${tsc} --noCheck --outDir cjs --module commonjs --moduleResolution node10 --verbatimModuleSyntax false`);
+run(`node ${tsc} --noCheck --outDir cjs --module commonjs --moduleResolution bundler --verbatimModuleSyntax false`);
 writeFileSync("cjs/package.json", '{ "type": "commonjs", "sideEffects": false }\n');
 for (const name of readdirSync("cjs").filter((file) => file.endsWith(".d.ts"))) {
   // with its default target, tsc refuses a name with #

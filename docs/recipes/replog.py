@@ -1,11 +1,9 @@
-"""Appends to replog exactly once and follows its log, also over a failover. Python 3.9 or later.
+"""Appends to replog exactly once and follows its log, also over a failover. Python 3.15 or later.
 
     export REPLOG_URL=http://localhost:8080,http://localhost:8081   # the master and its standbys
     python3 replog.py append MESSAGE...
     python3 replog.py follow [CURSOR]
 """
-
-from __future__ import annotations
 
 import contextlib
 import http.client

@@ -1,7 +1,5 @@
 """Clients that run on this machine, and reach the Service through its node port."""
 
-from __future__ import annotations
-
 import contextlib
 import http.client
 import json

@@ -1,7 +1,5 @@
 """The release under test, and the commands that reach it."""
 
-from __future__ import annotations
-
 import argparse
 import contextlib
 import json
@@ -14,7 +12,7 @@ import time
 import urllib.error
 import urllib.request
 from collections.abc import Callable, Iterator
-from typing import Any, TypeVar
+from typing import Any
 
 ROOT = pathlib.Path(__file__).resolve().parents[2]
 CHART = ROOT / "helm" / "replog"
@@ -24,7 +22,6 @@ MASTER, SECONDARIES = "deployment/replog-master", "statefulset/replog-secondary"
 LOAD_POD = "e2e-load"
 OURS = "replog.io/e2e"  # the label of a namespace that may be deleted
 LOAD = (ROOT / "e2e" / "load.bash").read_text()
-T = TypeVar("T")
 Json = Any
 
 
@@ -51,7 +48,7 @@ def run(*command: str, seconds: float = 120, stdin: str | None = None, check: bo
     return done.stdout
 
 
-def until(what: str, seconds: float, holds: Callable[[], T | None]) -> T:
+def until[T](what: str, seconds: float, holds: Callable[[], T | None]) -> T:
     """Calls holds() until its result is true, and returns the result. Retries after errors except Broken."""
     end = time.monotonic() + seconds
     last: object = None

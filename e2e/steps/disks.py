@@ -1,7 +1,5 @@
 """The part `disks`: the disks of a production release hang or are lost, one by one or all at once."""
 
-from __future__ import annotations
-
 import contextlib
 import json
 import os

@@ -1,7 +1,5 @@
 """The clients that append during the steps. Their program is e2e/load.bash."""
 
-from __future__ import annotations
-
 import collections
 import json
 import re

@@ -1,7 +1,5 @@
 """The part `machines`: machines are drained, cut off and lost."""
 
-from __future__ import annotations
-
 import json
 import time
 from collections.abc import Callable

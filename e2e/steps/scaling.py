@@ -1,7 +1,5 @@
 """The part `scaling`: autoscalers add standbys for clients, and leave the quorum alone."""
 
-from __future__ import annotations
-
 import json
 import tempfile
 import time

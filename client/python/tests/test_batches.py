@@ -315,7 +315,7 @@ class Blocks(Held):
         self.await_warning("the client is closed")
 
 
-# Python 3.12 refuses new threads when the main thread has ended.
+# Python refuses new threads when the main thread has ended.
 NO_THREADS_AT_EXIT = """
 import threading
 def start(thread, start=threading.Thread.start):

@@ -92,7 +92,7 @@ export function malformed(url: string, { headers }: Answer, cause: unknown, stre
   return { error, wasSent: true, isUnknown: true, isForeign: true };
 }
 
-/** The fetch of Node 20 takes the end of such a connection for the end of the body, even if chunks are missing. */
+/** The end of such a connection may pass for the end of the body, even if bytes are missing. */
 export function mayBeCut({ headers }: Answer): boolean {
   return !headers.has("Content-Length") && /\bclose\b/i.test(headers.get("Connection") ?? "");
 }

@@ -6,7 +6,6 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 
 const grafana = createRequire(import.meta.url)('@grafana/data');
-globalThis.navigator ??= { languages: ['en'] }; // Node.js 20 has none
 const [file, prometheus, time, ...namespaces] = process.argv.slice(2);
 const theme = grafana.createTheme();
 const replaceVariables = (text) => text;

@@ -106,7 +106,7 @@ class Producer(_Producer):
         """Flushes, and takes no more values. The stream stays open. With `create`, it exists even without a value."""
         finish(self._close(until(deadline)))
 
-    def __enter__(self) -> "Producer":
+    def __enter__(self) -> Producer:
         return self
 
     def __exit__(self, _: object, error: BaseException | None, __: object) -> None:
@@ -119,7 +119,7 @@ class Producer(_Producer):
         except RuntimeError:
             if threading.main_thread().is_alive():
                 raise
-            return None  # Python 3.12 starts no thread while it exits
+            return None  # Python starts no thread while it exits
         return thread
 
 
@@ -148,7 +148,7 @@ class AsyncProducer(_Producer):
 
     aclose = close
 
-    async def __aenter__(self) -> "AsyncProducer":
+    async def __aenter__(self) -> AsyncProducer:
         return self
 
     async def __aexit__(self, _: object, error: BaseException | None, __: object) -> None:
@@ -176,5 +176,5 @@ class AsyncProducer(_Producer):
 
 
 def _is_cancelling() -> bool:
-    cancelling = getattr(asyncio.current_task(), "cancelling", None)  # since Python 3.11
-    return bool(cancelling and cancelling())
+    task = asyncio.current_task()
+    return bool(task and task.cancelling())

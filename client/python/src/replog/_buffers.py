@@ -49,7 +49,7 @@ class Buffer:
         cluster: Cluster,
         name: str,
         append: Callable[[list[bytes], TimeLimit], Awaitable[None]],
-        start_sender: Callable[["Buffer"], object],
+        start_sender: Callable[[Buffer], object],
     ) -> None:
         self.pid = os.getpid()
         self.name = name

@@ -10,7 +10,7 @@ import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Generator, Iterable, Iterator, Mapping
 from contextlib import AbstractContextManager, nullcontext, suppress
 from functools import cached_property, partial, wraps
-from typing import Any, ClassVar, Concatenate, ParamSpec, TypeVar, cast
+from typing import Any, ClassVar, Concatenate, cast
 
 import httpx
 
@@ -30,9 +30,6 @@ from ._streams import Create
 from ._transport import Transport
 from ._watch import AsyncWatcher, Watcher
 from ._work import TICK, Job, Worker, is_in_handler
-
-P = ParamSpec("P")
-T = TypeVar("T")
 
 _LONGEST_GRACE = 1e9  # an infinite end would mean that no drain has begun
 
@@ -115,7 +112,7 @@ class _Client:
             self._workers.discard(key)
 
 
-def _method(function: Callable[Concatenate[Cluster, P], T]) -> Callable[Concatenate[_Client, P], T]:
+def _method[**P, T](function: Callable[Concatenate[Cluster, P], T]) -> Callable[Concatenate[_Client, P], T]:
     @wraps(function)
     def method(self: _Client, /, *args: P.args, **kwargs: P.kwargs) -> T:
         return function(self._cluster, *args, **kwargs)
@@ -123,7 +120,7 @@ def _method(function: Callable[Concatenate[Cluster, P], T]) -> Callable[Concaten
     return method
 
 
-def _ending(
+def _ending[**P, T](
     function: Callable[Concatenate[Cluster, P], Coroutine[Any, Any, T]],
 ) -> Callable[Concatenate[_Client, P], Coroutine[Any, Any, T]]:
     @wraps(function)
@@ -133,7 +130,7 @@ def _ending(
     return method
 
 
-def _blocking(
+def _blocking[**P, T](
     function: Callable[Concatenate[Cluster, P], Coroutine[Any, Any, T]],
 ) -> Callable[Concatenate[_Client, P], T]:
     @wraps(function)
@@ -143,7 +140,7 @@ def _blocking(
     return method
 
 
-def _iterating(
+def _iterating[**P, T](
     function: Callable[Concatenate[Cluster, P], AsyncIterator[T]],
 ) -> Callable[Concatenate[_Client, P], Iterator[T]]:
     @wraps(function)
@@ -281,7 +278,7 @@ class Client(_Client):
         """
         finish(self._close())
 
-    def __enter__(self) -> "Client":
+    def __enter__(self) -> Client:
         return self
 
     def __exit__(self, *_: object) -> None:
@@ -374,7 +371,7 @@ class AsyncClient(_Client):
         """Like Client.work. A handler that must stop is cancelled."""
         await self._work(reader, prefix, handler, lease, limit, time_limit)
 
-    def drain(self, grace: float = 25) -> "Drain":
+    def drain(self, grace: float = 25) -> Drain:
         """Like Client.drain. An `await` of the result, outside a handler, waits until every `work` has returned."""
         self._drain(grace)
         return Drain(self._until_workers_return)
@@ -383,7 +380,7 @@ class AsyncClient(_Client):
         """Like Client.close."""
         await self._close()
 
-    async def __aenter__(self) -> "AsyncClient":
+    async def __aenter__(self) -> AsyncClient:
         return self
 
     async def __aexit__(self, *_: object) -> None:
@@ -405,7 +402,7 @@ class Drain(Coroutine[Any, Any, None]):
     def _coroutine(self) -> Coroutine[Any, Any, None]:
         return self._function()
 
-    def __await__(self) -> Generator[Any, None, None]:
+    def __await__(self) -> Generator[Any]:
         return self._function().__await__()
 
     def send(self, value: Any, /) -> Any:

@@ -7,7 +7,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Mappin
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from functools import partial
-from typing import Any, TypeVar
+from typing import Any
 
 import httpx
 
@@ -33,8 +33,6 @@ from ._outcomes import Failure, refusal, unreadable
 from ._runtime import Interrupted
 from ._seen import SeenStreams
 from ._transport import Transport
-
-T = TypeVar("T")
 
 Token = str | Callable[[], str | Awaitable[str]]
 
@@ -69,8 +67,8 @@ class TimeLimit:
 
 def limit_after_cancellation() -> float:
     """Lets the present task go on after its cancellation, and returns the end of its time."""
-    if uncancel := getattr(asyncio.current_task(), "uncancel", None):  # since Python 3.11
-        uncancel()
+    if task := asyncio.current_task():
+        task.uncancel()
     return time.monotonic() + EXIT_SECONDS
 
 
@@ -89,7 +87,7 @@ class Request:
     is_in_doubt: bool = False  # an attempt of the call may have succeeded
     was_seen: bool = False  # the client knew the stream at the call's start, or until its 404
     doubt: Stopwatch | None = None  # since the first such attempt began; a node remembers it only for a while
-    body_after: Callable[["Request", ReplogError], bytes] | None = None  # returns the body of the next attempt
+    body_after: Callable[[Request, ReplogError], bytes] | None = None  # returns the body of the next attempt
     explain: Callable[[ReplogError], ReplogError | None] | None = None  # returns the error that a refusal stands for
     wants_events: bool = False  # an event stream arrives unread, as an EventStream that the caller must close
     timeout: float = 50  # longer than a node waits for a majority or its archive
@@ -189,7 +187,7 @@ class Cluster:
             finally:
                 request.gates.remove(gate)
 
-    async def send(self, request: Request, parse: Callable[[httpx.Response], T]) -> T:
+    async def send[T](self, request: Request, parse: Callable[[httpx.Response], T]) -> T:
         """Returns the first response of 2xx, as `parse` reads it.
 
         If no node has sent the response, `parse` raises LookupError, TypeError or ValueError.
@@ -214,7 +212,7 @@ class Cluster:
         finally:
             request.failing_since = math.inf
 
-    async def _repeat_within_limit(self, request: Request, parse: Callable[[httpx.Response], T]) -> T:
+    async def _repeat_within_limit[T](self, request: Request, parse: Callable[[httpx.Response], T]) -> T:
         if not (limit := request.limit):
             return await self._repeat(request, parse)
         request.until = limit.until
@@ -227,7 +225,7 @@ class Cluster:
         request.is_in_doubt |= request.is_write
         return await self._repeat(request, parse)
 
-    async def _repeat(self, request: Request, parse: Callable[[httpx.Response], T]) -> T:
+    async def _repeat[T](self, request: Request, parse: Callable[[httpx.Response], T]) -> T:
         patience = self.patience if request.patience is None else request.patience
         urls = self._urls
         ready = [0.0] * len(urls)  # when each node's Retry-After ends
@@ -303,7 +301,9 @@ class Cluster:
             return len(self._urls) > 1
         return isinstance(failure.error, UnavailableError) or (failure.error.status == 500 and request.is_endless)
 
-    async def _attempt_in_lane(self, url: str, request: Request, parse: Callable[[httpx.Response], T]) -> T | Failure:
+    async def _attempt_in_lane[T](
+        self, url: str, request: Request, parse: Callable[[httpx.Response], T]
+    ) -> T | Failure:
         """A call leaves its lane during a pause, so that one stream's trouble holds up no other."""
         if request.lane is None:
             return await self._attempt(url, request, parse)
@@ -313,7 +313,7 @@ class Cluster:
                 gate.note(is_failing=isinstance(result, Failure) and isinstance(result.error, UnavailableError))
             return result
 
-    async def _attempt(self, url: str, request: Request, parse: Callable[[httpx.Response], T]) -> T | Failure:
+    async def _attempt[T](self, url: str, request: Request, parse: Callable[[httpx.Response], T]) -> T | Failure:
         headers = {name: value for name, value in request.headers.items() if value is not None}
         if token := self._token or await self._new_token(request):
             headers["Authorization"] = f"Bearer {token}"
@@ -328,7 +328,7 @@ class Cluster:
             request.is_in_doubt, request.doubt = True, request.doubt or stopwatch
         return result
 
-    async def _exchange(
+    async def _exchange[T](
         self, url: str, request: Request, headers: Mapping[str, str], parse: Callable[[httpx.Response], T]
     ) -> T | Failure:
         query = {name: value for name, value in request.query.items() if value is not None}

@@ -124,7 +124,7 @@ class _Network(httpcore.AsyncNetworkBackend, httpcore.AsyncNetworkStream):
         self._proxied_host = proxied_host
         self._unsent: list[bytes] = []
 
-    async def connect_tcp(self, host: str, port: int, *_: Any, **__: Any) -> "_Network":
+    async def connect_tcp(self, host: str, port: int, *_: Any, **__: Any) -> _Network:
         self.is_opening, self._top, self._socket.timeout = True, self._socket, _CONNECT_TIMEOUT
         try:
             await self._socket.connect(host, port)
@@ -134,7 +134,7 @@ class _Network(httpcore.AsyncNetworkBackend, httpcore.AsyncNetworkStream):
 
     async def start_tls(
         self, ssl_context: ssl.SSLContext, server_hostname: str | None = None, timeout: float | None = None
-    ) -> "_Network":
+    ) -> _Network:
         try:
             self._top = Tls(self._top, ssl_context, server_hostname)
             await self._top.shake_hands()
@@ -166,13 +166,13 @@ class _BlockingNetwork(httpcore.NetworkBackend, httpcore.NetworkStream):
     def __init__(self, network: _Network) -> None:
         self._network = network
 
-    def connect_tcp(self, host: str, port: int, *_: Any, **__: Any) -> "_BlockingNetwork":
+    def connect_tcp(self, host: str, port: int, *_: Any, **__: Any) -> _BlockingNetwork:
         finish(self._network.connect_tcp(host, port))
         return self
 
     def start_tls(
         self, ssl_context: ssl.SSLContext, server_hostname: str | None = None, timeout: float | None = None
-    ) -> "_BlockingNetwork":
+    ) -> _BlockingNetwork:
         finish(self._network.start_tls(ssl_context, server_hostname))
         return self
 

@@ -5,7 +5,7 @@ import re
 from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import Any, Protocol, TypeVar, overload
+from typing import Any, Protocol, overload
 
 import httpx
 
@@ -16,8 +16,6 @@ from ._pages import BEGINNING, NOW, Page, path_of
 
 _EMPTY = re.compile(r"0+\D")  # the offset at which a stream without appends ends
 
-_Plain = TypeVar("_Plain", covariant=True)
-_History = TypeVar("_History", covariant=True)
 
 
 @dataclass(frozen=True)
@@ -40,19 +38,19 @@ class HistoryPage(Page):
     """The oldest first."""
 
 
-class Read(Protocol[_Plain, _History]):
+class Read[Plain, History](Protocol):
     """The type of a client's method `read`, whose result depends on its options."""
 
     @overload
-    def __call__(self, name: str, offset: str = BEGINNING, *, deadline: float | None = None) -> _Plain:
+    def __call__(self, name: str, offset: str = BEGINNING, *, deadline: float | None = None) -> Plain:
         """Returns all that the stream has after an offset, however long it is."""
 
     @overload
-    def __call__(self, name: str, *, last: int, before: str | None = None, deadline: float | None = None) -> _History:
+    def __call__(self, name: str, *, last: int, before: str | None = None, deadline: float | None = None) -> History:
         """Returns the last appends before an offset, each with its offset."""
 
     @overload
-    def __call__(self, name: str, offset: str = BEGINNING, *, limit: int, deadline: float | None = None) -> _History:
+    def __call__(self, name: str, offset: str = BEGINNING, *, limit: int, deadline: float | None = None) -> History:
         """Returns the first appends after an offset, each with its offset."""
 
 
@@ -67,7 +65,7 @@ class _Part:
     closed: bool
     is_at_end: bool
 
-    def before(self, newer: "_Part") -> "_Part":
+    def before(self, newer: _Part) -> _Part:
         return replace(newer, start=self.start, skipped=self.skipped, appends=self.appends + newer.appends)
 
 

@@ -2,7 +2,7 @@
 
 from collections.abc import AsyncIterator, Mapping
 from dataclasses import dataclass
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 from functools import partial
 from typing import Any
 
@@ -111,5 +111,5 @@ def _time(text: str | None) -> datetime | None:
     if text is None:
         return None
     if text.startswith(("+", "-", "0000")):
-        return (datetime.max if text[0] == "+" else datetime.min).replace(tzinfo=timezone.utc)
-    return datetime.fromisoformat(text.replace("Z", "+00:00"))  # Python 3.10 takes no Z
+        return (datetime.max if text[0] == "+" else datetime.min).replace(tzinfo=UTC)
+    return datetime.fromisoformat(text)

@@ -3,7 +3,7 @@
 The client never repeats a change that may have succeeded, because that could undo somebody's later one.
 """
 
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 from ._cluster import Cluster, Request, no_content, until
 from ._errors import OutcomeUnknownError, ReplogError, is_from_node, too_old
@@ -43,8 +43,8 @@ def _as_stored(time: datetime | None) -> datetime | None:
     if not isinstance(time, datetime):
         raise TypeError(f"expires_at must be a datetime, not {time!r}")
     if time.utcoffset() is None:
-        raise ValueError("expires_at needs a time zone, such as that of datetime.now(timezone.utc)")
-    return time.astimezone(timezone.utc).replace(microsecond=time.microsecond // 1000 * 1000)
+        raise ValueError("expires_at needs a time zone, such as that of datetime.now(UTC)")
+    return time.astimezone(UTC).replace(microsecond=time.microsecond // 1000 * 1000)
 
 
 async def _change(

@@ -14,11 +14,9 @@ import threading
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Coroutine, Iterator
 from contextlib import suppress
-from typing import Any, Protocol, TypeVar, cast
+from typing import Any, Protocol, cast
 
 import anyio
-
-T = TypeVar("T")
 
 _CHUNK = 1 << 16
 _LONGEST_WAIT = 3600
@@ -156,7 +154,7 @@ class Blocking:
         return lambda: None
 
 
-def _in_slices(sock: socket.socket, operation: Callable[[], T], until: float, alarm: Alarm) -> T:
+def _in_slices[T](sock: socket.socket, operation: Callable[[], T], until: float, alarm: Alarm) -> T:
     for seconds in _slices(until, alarm):
         sock.settimeout(seconds)
         with suppress(TimeoutError):
@@ -274,8 +272,8 @@ class Asyncio:
         return task.cancel
 
 
-async def _within(operation: Awaitable[T], until: float, alarm: Alarm) -> T:
-    """Ends only when the loop has let go of the socket. Before Python 3.12, wait_for can swallow a cancellation."""
+async def _within[T](operation: Awaitable[T], until: float, alarm: Alarm) -> T:
+    """Ends only when the loop has let go of the socket."""
     task = asyncio.ensure_future(operation)
     try:
         await _first_of([task], until, alarm)
@@ -309,7 +307,7 @@ async def _cancel(*tasks: asyncio.Future[Any]) -> None:
         await asyncio.gather(*tasks, return_exceptions=True)
 
 
-def finish(work: Awaitable[T]) -> T:
+def finish[T](work: Awaitable[T]) -> T:
     try:
         next(work.__await__())
     except StopIteration as end:
@@ -317,7 +315,7 @@ def finish(work: Awaitable[T]) -> T:
     raise AssertionError("a coroutine of the blocking client has suspended")
 
 
-def iterate(items: AsyncIterator[T]) -> Iterator[T]:
+def iterate[T](items: AsyncIterator[T]) -> Iterator[T]:
     while True:
         try:
             item = finish(anext(items))

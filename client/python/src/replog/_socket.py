@@ -13,11 +13,9 @@ import time
 from collections.abc import Callable
 from contextlib import suppress
 from itertools import chain, zip_longest
-from typing import Any, TypeVar
+from typing import Any
 
 from ._runtime import Runtime
-
-T = TypeVar("T")
 
 _RECORDS = 1 << 18
 _NEXT_ADDRESS_AFTER = 0.25  # RFC 8305
@@ -163,7 +161,7 @@ class Socket:
 
 
 class Tls:
-    def __init__(self, below: "Socket | Tls", context: ssl.SSLContext, host: str | None) -> None:
+    def __init__(self, below: Socket | Tls, context: ssl.SSLContext, host: str | None) -> None:
         self._below = below
         self._incoming, self._outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
         with _openssl:
@@ -183,7 +181,7 @@ class Tls:
         except ssl.SSLEOFError:  # HTTP knows whether the response is whole
             return b""
 
-    async def _run(self, step: Callable[..., T], *args: Any) -> T:
+    async def _run[T](self, step: Callable[..., T], *args: Any) -> T:
         while True:
             with suppress(ssl.SSLWantReadError), _openssl:
                 return step(*args)

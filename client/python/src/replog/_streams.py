@@ -5,7 +5,7 @@ import math
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterable, Mapping
 from contextlib import asynccontextmanager, nullcontext, suppress
 from functools import partial
-from typing import Any, TypedDict, TypeVar
+from typing import Any, TypedDict
 
 import httpx
 
@@ -42,7 +42,6 @@ class StreamSettings(TypedDict, total=False):
 
 
 Create = bool | StreamSettings
-T = TypeVar("T")
 
 _FENCED = "urn:replog:problem:producer-fenced"
 _ROUNDS_FOR_EARLIER_TASKS = 4
@@ -265,7 +264,7 @@ async def delete(cluster: Cluster, name: str, *, deadline: float | None = None) 
 
 
 async def let_earlier_tasks_begin() -> None:
-    """A task begins only in the loop's next round, and the tasks of a `gather` or `wait_for` inside it still later."""
+    """A task begins only in the loop's next round, and the tasks of a `gather` inside it still later."""
     task = asyncio.current_task()
     frame = getattr(task and task.get_coro(), "cr_frame", None)
     if not (frame and frame.f_globals.get("__name__") in _MODULES_WITH_WRITES):  # or else this call is such a task
@@ -273,7 +272,7 @@ async def let_earlier_tasks_begin() -> None:
             await asyncio.sleep(0)
 
 
-def after_earlier_tasks(write: Callable[[], Awaitable[T]]) -> Coroutine[Any, Any, T]:
+def after_earlier_tasks[T](write: Callable[[], Awaitable[T]]) -> Coroutine[Any, Any, T]:
     """Runs a write after the tasks that exist now have begun.
 
     If the write itself begins in a later round, they have. It then does not yield, so that no later task overtakes it.

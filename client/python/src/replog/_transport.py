@@ -67,7 +67,7 @@ class Transport:
     def producers(self) -> Producers:
         return self._process().producers
 
-    def watch(self, buffer: "Buffer", is_watched: bool) -> None:
+    def watch(self, buffer: Buffer, is_watched: bool) -> None:
         """Lists a producer's buffer for close_stream, delete, the client's close and the program's exit."""
         process = self._process()
         with process.lock:
@@ -79,7 +79,7 @@ class Transport:
             if not is_watched:
                 process.failed.pop(buffer, None)
 
-    def note_failure(self, buffer: "Buffer") -> None:
+    def note_failure(self, buffer: Buffer) -> None:
         """Keeps only the latest failures listed, because a program may never call its failed producers again."""
         process = self._process()
         with process.lock:
@@ -87,7 +87,7 @@ class Transport:
             if len(process.failed) > _MAX_FAILED_BUFFERS:
                 self.watch(next(iter(process.failed)), False)
 
-    def buffers(self, name: str | None = None) -> list["Buffer"]:
+    def buffers(self, name: str | None = None) -> list[Buffer]:
         """Returns the listed buffers of one stream, or of all."""
         listed = self._process().buffers
         return [one for some in listed.copy().values() for one in some] if name is None else list(listed.get(name, ()))
@@ -201,7 +201,7 @@ class Transport:
         return found
 
 
-def all_buffers() -> list["Buffer"]:
+def all_buffers() -> list[Buffer]:
     return [buffer for transport in list(_transports) for buffer in transport.buffers()]
 
 

@@ -10,7 +10,12 @@ import ts from "typescript";
 import { CHECKOUT, LIBRARIES, NODE, node, project, streamOf, valuesOf } from "./support.js";
 
 const RELEASED = `${CHECKOUT}/src/test/resources/released`;
-const tsc = (directory, ...args) => node(directory, ["node_modules/typescript/bin/tsc", "--strict", "--skipDefaultLibCheck", "--typeRoots", "none", ...args]);
+/** TypeScript 5 finds the types of a CommonJS project without `exports`, and has the parser that TypeScript 7 does not export. */
+async function tsc(directory, ...args) {
+  for (const compiler of ["typescript", "typescript-7"]) {
+    await node(directory, [`node_modules/${compiler}/bin/tsc`, "--strict", "--skipDefaultLibCheck", "--typeRoots", "none", ...args]);
+  }
+}
 const isMethod = (member) => ts.isMethodDeclaration(member) || ts.isMethodSignature(member);
 
 const releases = readdirSync(RELEASED).flatMap((file) => file.match(/^typescript-(.+)\.d\.ts$/)?.[1] ?? []);
@@ -97,7 +102,7 @@ test("where Node can require an ES module, require and import give the same clas
   assert.equal(createRequire(import.meta.url)("replog").ReplogError, replog.ReplogError);
 });
 
-test("Jest 29 loads the package without a configuration", async (t) => {
+test("Jest loads the package without a configuration", async (t) => {
   const name = await streamOf();
   const source = `
     const { Client, NotFoundError } = require("replog");

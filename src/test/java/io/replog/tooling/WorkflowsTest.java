@@ -19,7 +19,8 @@ class WorkflowsTest {
   @Test
   void everyActionIsPinnedToACommit() throws IOException {
     try (Stream<Path> workflows = Files.list(Path.of(".github", "workflows"))) {
-      for (Path workflow : workflows.toList()) {
+      Path action = Path.of(".github", "actions", "runtimes", "action.yml");
+      for (Path workflow : Stream.concat(workflows, Stream.of(action)).toList()) {
         assertThat(USES.matcher(Files.readString(workflow, UTF_8)).results())
             .isNotEmpty()
             .allSatisfy(uses -> assertThat(uses.group(1)).matches("[\\w./-]+@[0-9a-f]{40}"));

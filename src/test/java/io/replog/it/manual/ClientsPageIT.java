@@ -253,8 +253,7 @@ class ClientsPageIT {
               blocks("use/protocol-clients.md", "TypeScript", "ts")
                   .get(reads ? 1 : 0)
                   .replace(PRINTED, relay(reads)),
-              "node_modules/.bin/tsc --noCheck --noResolve --lib es5 --module nodenext chat.mts"
-                  + " >&2; exec node chat.mjs"));
+              "exec node chat.mts"));
       all.add(
           programs.start(
               "chat.py",

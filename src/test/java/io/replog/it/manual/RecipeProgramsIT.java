@@ -135,7 +135,7 @@ class RecipeProgramsIT {
   private void assumeRuntimes() {
     assumeTrue(
         processes.shell(Map.of(), "python3 --version && node -e fetch").exitCode() == 0,
-        "the recipes are not tested: they need python3, and node 18 or later");
+        "the recipes are not tested: they need python3 and node");
   }
 
   private void start(String urls, String program, String... arguments) throws IOException {

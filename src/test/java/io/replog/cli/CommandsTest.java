@@ -477,16 +477,16 @@ public class CommandsTest {
   }
 
   @Test
-  void onlyALeadingByteOrderMarkIsDroppedFromTheInput() {
+  void onlyAByteOrderMarkBeforeALineIsDroppedFromTheInput() {
     node.answersTo("/messages", 201, JSON, "{\"sequence\":1}");
     CommandLine line = new CommandLine(new Top());
     line.addSubcommand(
-        new AppendCommand(new ByteArrayInputStream("\ufeffa\r\n\ufeffb\rc".getBytes(UTF_8))));
+        new AppendCommand(new ByteArrayInputStream("\ufeffa\r\n\ufeffb\r\ufeffc".getBytes(UTF_8))));
     assertThat(run(line, "append", "-", "--url", node.url().toString())).isZero();
     assertThat(node.requests().stream().map(StubNode.Request::body))
         .containsExactly(
             "{\"message\":\"a\",\"timeoutMs\":2000}",
-            "{\"message\":\"\ufeffb\\rc\",\"timeoutMs\":2000}");
+            "{\"message\":\"b\\r\ufeffc\",\"timeoutMs\":2000}");
   }
 
   @Test

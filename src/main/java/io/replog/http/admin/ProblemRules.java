@@ -346,7 +346,8 @@ final class ProblemRules {
                   free / MIB,
                   toFetch == 0 ? "" : ", with %d MiB still to fetch".formatted(toFetch >> 20),
                   threshold / MIB),
-              "make room on the machine's disk, or give the masters volumes with the Helm value"
+              "make room on the machine's disk, raise a limit for ephemeral-storage in the Helm"
+                  + " value master.resources, or give the masters volumes with"
                   + " master.ephemeralVolume.enabled"));
     }
   }

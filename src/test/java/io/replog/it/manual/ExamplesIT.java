@@ -67,12 +67,16 @@ class ExamplesIT {
       BLOCK.matcher(page(name)).results().forEach(blocks::add);
     }
     assertThat(blocks).hasSizeGreaterThan(40);
-    List<String> completed = new ArrayList<>();
+    List<Map.Entry<Example, String>> completed = new ArrayList<>();
     for (MatchResult block : blocks) {
       prepare(block.group(1), block.group(2));
-      examples(block.group(2)).forEach(example -> completed.add(run(example)));
+      for (Example example : examples(block.group(2))) {
+        completed.add(Map.entry(example, curl(example.command()).strip()));
+      }
       undo(block.group(1));
     }
+    // The first soft assertion can take longer than the delay of secondary-1, so none runs earlier.
+    completed.forEach(run -> compare(run.getKey(), run.getValue()));
     softly.assertAll();
     assertThat(completed).hasSizeGreaterThan(40);
     benchmark();
@@ -161,8 +165,7 @@ class ExamplesIT {
         .toList();
   }
 
-  private String run(Example example) {
-    String output = curl(example.command()).strip();
+  private void compare(Example example, String output) {
     if (example.command().contains(" -i ")) {
       Head documented = Head.of(example.output());
       Head real = Head.of(output);
@@ -173,7 +176,6 @@ class ExamplesIT {
         .assertThat(comparable(body(example, output)))
         .as(example.command())
         .isEqualTo(comparable(body(example, example.output())));
-    return example.command();
   }
 
   private static String body(Example example, String output) {

@@ -5,6 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.util.internal.PlatformDependent;
 import java.io.IOException;
+import java.net.BindException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
@@ -155,6 +158,60 @@ class ScriptTest {
 
     assertThat(directory.resolve("src/image/runs")).hasContent("run\nrun\nrun");
     assertThat(calls(jdk)).hasSize(5).noneMatch(call -> call.contains("AOTCache"));
+  }
+
+  /** With {@code --file >(gzip >f)} or under {@code flock}, the caller waits for such a file. */
+  @Test
+  void theTrainingKeepsNoFileAndNoDirectoryOfTheCaller() throws Exception {
+    Path jdk = install();
+    program("src/image/train", "{ readlink /proc/$$/cwd /proc/$$/fd/* || true; } >\"$2\"\n");
+    Path ofCaller = Files.createDirectory(directory.resolve("of-caller"));
+    ProcessBuilder start = script(Path.of("../jdk"), "status 3>pipe 9>lock");
+    start.directory(ofCaller.toFile()).environment().put("REPLOG_COLLECT_CLASSES", "true");
+
+    assertThat(output(start, 0)).isEmpty();
+    awaitTraining(Path.of("../jdk"));
+
+    assertThat(calls(jdk)).hasSize(1);
+    assertThat(cacheOfCommands(Path.of("../jdk")).resolve("replog.aot"))
+        .content()
+        .contains("/dev/null")
+        .doesNotContain("of-caller");
+  }
+
+  /** The training would take that server for its master, and append to it. */
+  @Test
+  void theTrainingAvoidsThePortOfAnotherServer() throws Exception {
+    Path jdk = install();
+    try (ServerSocket other = listenOnAPortOfTheTraining()) {
+      int port = other.getLocalPort();
+      program("dice", "unset RANDOM; RANDOM=" + (port - 20_000));
+      ProcessBuilder start =
+          new ProcessBuilder("bash", "src/image/train", "jar", "cache", "commands");
+      start.environment().put("BASH_ENV", directory.resolve("dice").toString());
+      start.environment().put("PATH", jdk.resolve("bin") + ":" + System.getenv("PATH"));
+      Process training = start.directory(directory.toFile()).start();
+      try {
+        Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> trainingRuns(jdk) == 1);
+      } finally {
+        training.destroy();
+        training.waitFor();
+      }
+
+      assertThat(calls(jdk).getFirst().lines().findFirst().orElseThrow())
+          .contains("--port ")
+          .doesNotContain("--port " + port);
+    }
+  }
+
+  private static ServerSocket listenOnAPortOfTheTraining() throws IOException {
+    for (int port = 20_000; ; port++) {
+      try {
+        return new ServerSocket(port, 10, InetAddress.getLoopbackAddress());
+      } catch (BindException inUse) {
+        assertThat(port).isLessThan(20_100);
+      }
+    }
   }
 
   private Path cacheOfCommands(Path jdk) {

@@ -147,6 +147,7 @@ final class ImportBatches {
       advance(1);
     } else {
       dropKey(0);
+      sendMessages(1); // alone, because a batch would hide that the master knows its content
     }
   }
 

@@ -86,6 +86,11 @@ class BackupIT {
     assertThat(imported.exitCode()).as(imported.err()).isZero();
     assertThat(imported.err()).contains("each key takes a request");
     assertSameMessages(from, to);
+
+    from.api().append(Append.of("a").key("m"));
+    from.api().append(Append.of("e"));
+    assertThat(export(from, file).exitCode()).isZero();
+    assertFails(load(to, file), "entry 5 has the same content as entry 1");
   }
 
   private static void assertFails(Processes.Finished command, String why) {

@@ -32,7 +32,7 @@
     <awaitility.version>4.4.1</awaitility.version>
     <archunit.version>1.5.1</archunit.version>
     <prometheus.version>1.10.0</prometheus.version>
-    <opentelemetry.version>1.62.0</opentelemetry.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
     <netty.version>4.2.22.Final</netty.version>
     <jackson.version>2.23.1</jackson.version>
     <micrometer.version>1.18.1</micrometer.version>
@@ -46,14 +46,14 @@
     <aws.version>2.61.10</aws.version>
     <jose4j.version>0.9.7</jose4j.version>
     <snakeyaml.version>2.7</snakeyaml.version>
-    <jline.version>3.30.17</jline.version>
+    <jline.version>4.7.1</jline.version>
     <chart.js.version>4.6.4</chart.js.version>
     <swagger-ui.version>5.36.0</swagger-ui.version>
     <playwright.version>1.66.1</playwright.version>
     <axe.version>4.11.3</axe.version>
     <swagger-parser.version>2.1.49</swagger-parser.version>
-    <errorprone.version>2.50.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <helm-java.version>0.0.21</helm-java.version>
     <google-java-format.version>1.37.0</google-java-format.version>
     <!-- Later releases of Surefire and the Enforcer do not load in Maven 3.8, with which .ci/clusters/lab builds the image. -->

@@ -82,7 +82,7 @@ class FuzzCorpusTest {
         inputs.add(Files.readAllBytes(file));
       }
     }
-    return inputs;
+    return List.copyOf(inputs);
   }
 
   private static byte[] changed(byte[] bytes, SplittableRandom random) {

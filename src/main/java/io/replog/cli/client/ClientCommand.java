@@ -74,7 +74,9 @@ public final class ClientCommand extends ReplogCommand {
     }
     Duration timeout = timeoutMs == null ? null : Duration.ofMillis(timeoutMs);
     if (typed.getAsBoolean()) {
-      try (Terminal terminal = TerminalBuilder.builder().dumb(true).build()) {
+      // JLine would discard what the user has typed ahead, to ask the terminal about graphemes
+      try (Terminal terminal =
+          TerminalBuilder.builder().dumb(true).graphemeCluster(false).build()) {
         TerminalLines lines = new TerminalLines(terminal, TerminalLines.history());
         PrintWriter screen = new TerminalWriter(lines.writer());
         return run(lines, timeout, screen, screen);

@@ -20,11 +20,9 @@ import io.replog.node.api.MasterApi.EntryTimeline;
 import java.net.URI;
 import java.time.Instant;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Exports appends to an OpenTelemetry collector: one span from the request to the response, and one
@@ -45,24 +43,14 @@ final class SpanExporter implements AutoCloseable {
   private static final long STOP_SECONDS = 2;
 
   private static final TextMapGetter<AppendTraces.Traced> HEADERS =
-      new TextMapGetter<>() {
-        @Override
-        public Iterable<String> keys(AppendTraces.Traced trace) {
-          return List.of(AppendTraces.TRACEPARENT, AppendTraces.TRACESTATE);
-        }
-
-        @Override
-        public @Nullable String get(AppendTraces.@Nullable Traced trace, String key) {
-          if (trace == null) {
-            return null;
-          }
-          return switch (key) {
-            case AppendTraces.TRACEPARENT -> trace.parent();
-            case AppendTraces.TRACESTATE -> trace.state();
-            default -> null;
-          };
-        }
-      };
+      (trace, key) ->
+          trace == null
+              ? null
+              : switch (key) {
+                case AppendTraces.TRACEPARENT -> trace.parent();
+                case AppendTraces.TRACESTATE -> trace.state();
+                default -> null;
+              };
 
   private final SdkTracerProvider provider;
   private final Tracer tracer;

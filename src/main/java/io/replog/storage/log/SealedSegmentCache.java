@@ -75,7 +75,7 @@ public final class SealedSegmentCache {
         eldest.remove();
       }
     }
-    return evicted;
+    return List.copyOf(evicted);
   }
 
   /** Removes all segments that begin below a sequence. Call it before their files are deleted. */

@@ -128,6 +128,17 @@ class StreamToolsIT {
   }
 
   @Test
+  void theClientKeepsLinesThatWereTypedBeforeItsPrompt() {
+    List<String> client = List.of("client", "--url", "" + master.url());
+    String line =
+        "printf 'help\\nquit\\n' | python3 -c 'import pty, sys; pty.spawn(sys.argv[1:])' '"
+            + String.join("' '", ReplogProcess.command(ReplogProcess.SMALL, client))
+            + "'";
+    var terminal = Map.of("TERM", "xterm", "HOME", "" + PROCESSES.newDirectory("home"));
+    assertThat(PROCESSES.shell(terminal, line).out()).contains("appends TEXT as a message");
+  }
+
+  @Test
   void theCommandChangesALifetime() {
     stream(0, "create aging --ttl 1h");
     assertThat(stream(0, "lifetime aging")).isEqualTo("expires 3600 s after its last use\n");

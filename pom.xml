@@ -23,10 +23,16 @@
     <project.reporting.outputEncoding>UTF-8</project.reporting.outputEncoding>
     <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
 
-    <micronaut.version>4.10.37</micronaut.version>
-    <micronaut.bom.version>4.10.26</micronaut.bom.version>
-    <micronaut.platform.version>4.10.12</micronaut.platform.version>
+    <micronaut.version>5.3.4</micronaut.version>
+    <micronaut.bom.version>5.3.3</micronaut.bom.version>
+    <micronaut.serde.version>3.2.7</micronaut.serde.version>
+    <micronaut.reactor.version>4.0.0</micronaut.reactor.version>
+    <micronaut.test.version>5.2.0</micronaut.test.version>
+    <!-- These two modules are compiled for Micronaut 4, and run on 5. Their later releases do not resolve. -->
     <micronaut.kubernetes.version>7.0.0</micronaut.kubernetes.version>
+    <micronaut.micrometer.version>5.13.3</micronaut.micrometer.version>
+    <junit.version>6.1.3</junit.version>
+    <picocli.version>4.7.7</picocli.version>
     <jspecify.version>1.0.1</jspecify.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.1</awaitility.version>
@@ -34,7 +40,8 @@
     <prometheus.version>1.10.0</prometheus.version>
     <opentelemetry.version>1.69.1</opentelemetry.version>
     <netty.version>4.2.22.Final</netty.version>
-    <jackson.version>2.23.1</jackson.version>
+    <jackson.version>3.3.1</jackson.version>
+    <jackson2.version>2.23.1</jackson2.version>
     <micrometer.version>1.18.1</micrometer.version>
     <reactor.version>3.9.1</reactor.version>
     <logback.version>1.6.10</logback.version>
@@ -84,8 +91,7 @@
     <errorprone.args>-XepDisableWarningsInGeneratedCode -XepOpt:NullAway:AnnotatedPackages=io.replog -XepOpt:NullAway:JSpecifyMode=true</errorprone.args>
   </properties>
 
-  <!-- The order matters, the first version wins: the platform's BOM names an older micronaut-core and a Kubernetes
-       module that is not published. -->
+  <!-- The order matters: the first version wins. -->
   <dependencyManagement>
     <dependencies>
       <!-- Overrides versions of the BOMs below that have known vulnerabilities: see the profile `lint` -->
@@ -103,10 +109,31 @@
         <type>pom</type>
         <scope>import</scope>
       </dependency>
+      <!-- Only the Kubernetes client and the tests' OpenAPI parser use Jackson 2. The scope keeps it from replog's sources. -->
+      <dependency>
+        <groupId>com.fasterxml.jackson.core</groupId>
+        <artifactId>jackson-core</artifactId>
+        <version>${jackson2.version}</version>
+        <scope>runtime</scope>
+      </dependency>
       <dependency>
         <groupId>com.fasterxml.jackson</groupId>
         <artifactId>jackson-bom</artifactId>
+        <version>${jackson2.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>tools.jackson</groupId>
+        <artifactId>jackson-bom</artifactId>
         <version>${jackson.version}</version>
+        <type>pom</type>
+        <scope>import</scope>
+      </dependency>
+      <dependency>
+        <groupId>org.junit</groupId>
+        <artifactId>junit-bom</artifactId>
+        <version>${junit.version}</version>
         <type>pom</type>
         <scope>import</scope>
       </dependency>
@@ -170,6 +197,12 @@
       <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-router</artifactId><version>${micronaut.version}</version></dependency>
       <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-runtime</artifactId><version>${micronaut.version}</version></dependency>
       <dependency><groupId>io.micronaut</groupId><artifactId>micronaut-websocket</artifactId><version>${micronaut.version}</version></dependency>
+      <!-- Serde requires this version -->
+      <dependency>
+        <groupId>io.micronaut.sourcegen</groupId>
+        <artifactId>micronaut-sourcegen-annotations</artifactId>
+        <version>2.2.4</version>
+      </dependency>
       <dependency>
         <groupId>io.micronaut</groupId>
         <artifactId>micronaut-core-bom</artifactId>
@@ -199,11 +232,9 @@
         <scope>import</scope>
       </dependency>
       <dependency>
-        <groupId>io.micronaut.platform</groupId>
-        <artifactId>micronaut-platform</artifactId>
-        <version>${micronaut.platform.version}</version>
-        <type>pom</type>
-        <scope>import</scope>
+        <groupId>io.micronaut.serde</groupId>
+        <artifactId>micronaut-serde-processor</artifactId>
+        <version>${micronaut.serde.version}</version>
       </dependency>
     </dependencies>
   </dependencyManagement>
@@ -242,6 +273,7 @@
       <!-- annotations of micronaut-retry refer to it; without it javac prints warnings -->
       <groupId>jakarta.validation</groupId>
       <artifactId>jakarta.validation-api</artifactId>
+      <version>3.1.1</version>
       <scope>provided</scope>
     </dependency>
     <dependency>
@@ -251,10 +283,12 @@
     <dependency>
       <groupId>io.micronaut.serde</groupId>
       <artifactId>micronaut-serde-jackson</artifactId>
+      <version>${micronaut.serde.version}</version>
     </dependency>
     <dependency>
       <groupId>io.micronaut.reactor</groupId>
       <artifactId>micronaut-reactor</artifactId>
+      <version>${micronaut.reactor.version}</version>
     </dependency>
     <dependency>
       <groupId>io.micronaut.kubernetes</groupId>
@@ -323,6 +357,7 @@
     <dependency>
       <groupId>io.micronaut.micrometer</groupId>
       <artifactId>micronaut-micrometer-registry-prometheus</artifactId>
+      <version>${micronaut.micrometer.version}</version>
       <exclusions>
         <!-- the binary (protobuf) format, 2 MB: every Prometheus reads the text format -->
         <exclusion>
@@ -364,6 +399,7 @@
     <dependency>
       <groupId>info.picocli</groupId>
       <artifactId>picocli</artifactId>
+      <version>${picocli.version}</version>
     </dependency>
     <dependency>
       <groupId>org.jline</groupId>
@@ -509,6 +545,7 @@
     <dependency>
       <groupId>io.micronaut.test</groupId>
       <artifactId>micronaut-test-junit5</artifactId>
+      <version>${micronaut.test.version}</version>
       <scope>test</scope>
     </dependency>
     <dependency>
@@ -562,7 +599,7 @@
     </dependency>
     <dependency>
       <groupId>com.tngtech.archunit</groupId>
-      <artifactId>archunit-junit5</artifactId>
+      <artifactId>archunit-junit6</artifactId>
       <version>${archunit.version}</version>
       <scope>test</scope>
     </dependency>
@@ -826,6 +863,12 @@
                   <artifact>com.fasterxml.jackson.core:jackson-databind</artifact>
                   <includes>
                     <include>com/fasterxml/jackson/databind/util/StdDateFormat*</include>
+                  </includes>
+                </filter>
+                <filter>
+                  <artifact>com.fasterxml.jackson.core:jackson-core</artifact>
+                  <includes>
+                    <include>com/fasterxml/jackson/core/io/NumberInput*</include>
                   </includes>
                 </filter>
               </filters>

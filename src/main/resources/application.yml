@@ -9,9 +9,12 @@ micronaut:
     max-request-buffer-size: 8388608
     # No timeout: an append may wait for its write concern without limit. TCP keep-alive detects dead clients.
     idle-timeout: -1s
+    # RequestCheck rejects unknown hosts first, and also allows the configured ones.
+    loopback-host-check: false
     cors:
       # RequestCheck rejects cross-site requests first, and also allows hosts other than localhost.
       localhost-pass-through: true
+      origin-check: none
     netty:
       # Largest piece of a request body passed to a handler; the default is 8 KiB.
       max-chunk-size: 65536

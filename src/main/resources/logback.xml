@@ -13,6 +13,8 @@
   <!-- Warns if the machine has no hardware address. Netty then uses random connection ids. -->
   <logger name="io.netty.util.internal.MacAddressUtil" level="ERROR"/>
   <logger name="io.micronaut" level="WARN"/>
+  <!-- Warns that the Kubernetes module was compiled for Micronaut 4. -->
+  <logger name="io.micronaut.aop.chain.LegacyGeneratedCode" level="ERROR"/>
   <logger name="io.kubernetes.client" level="WARN"/>
   <!-- Logs an error each time that a node stops. -->
   <logger name="io.kubernetes.client.informer.cache.Controller" level="OFF"/>

@@ -184,7 +184,7 @@ class ArchitectureTest {
               describe(
                   "creates or configures a factory, parser or generator of Jackson",
                   call ->
-                      call.getTargetOwner().getPackageName().startsWith("com.fasterxml.jackson")
+                      call.getTargetOwner().getPackageName().startsWith("tools.jackson")
                           && (call.getName()
                                   .matches("builder|rebuild|configure|enable|disable|set.*")
                               || call.getTarget().getFullName().contains("Factory.<init>"))));

@@ -1,11 +1,10 @@
 package io.replog.client;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * A request to append one or more messages. The node uses its default for a value that is null.
@@ -90,16 +89,16 @@ public record Append(
     return Json.write(
         out -> {
           if (messages.size() == 1) {
-            out.writeStringField("message", messages.getFirst());
+            out.writeStringProperty("message", messages.getFirst());
           } else {
-            out.writeArrayFieldStart("messages");
+            out.writeArrayPropertyStart("messages");
             for (String message : messages) {
               out.writeString(message);
             }
             out.writeEndArray();
           }
           if (keys.stream().anyMatch(Objects::nonNull)) {
-            out.writeArrayFieldStart("keys");
+            out.writeArrayPropertyStart("keys");
             for (String own : keys) {
               out.writeString(own);
             }
@@ -107,25 +106,25 @@ public record Append(
           }
           writeW(out, w);
           if (key != null && !keyFitsHeader()) {
-            out.writeStringField("key", key);
+            out.writeStringProperty("key", key);
           }
           if (journal != null) {
-            out.writeBooleanField("j", journal);
+            out.writeBooleanProperty("j", journal);
           }
           if (expectedSequence != null) {
-            out.writeNumberField("expectedSequence", expectedSequence);
+            out.writeNumberProperty("expectedSequence", expectedSequence);
           }
           if (timeout != null) {
-            out.writeNumberField("timeoutMs", timeout.toMillis());
+            out.writeNumberProperty("timeoutMs", timeout.toMillis());
           }
         });
   }
 
-  static void writeW(JsonGenerator out, @Nullable String w) throws IOException {
+  static void writeW(JsonGenerator out, @Nullable String w) {
     if (w != null && w.matches("\\d{1,9}")) {
-      out.writeNumberField("w", Integer.parseInt(w));
+      out.writeNumberProperty("w", Integer.parseInt(w));
     } else if (w != null) {
-      out.writeStringField("w", w);
+      out.writeStringProperty("w", w);
     }
   }
 }

@@ -67,22 +67,22 @@ public record Appended(
         Json.write(
             out -> {
               if (firstSequence == lastSequence) {
-                out.writeNumberField("sequence", firstSequence);
+                out.writeNumberProperty("sequence", firstSequence);
               } else {
-                out.writeNumberField("firstSequence", firstSequence);
-                out.writeNumberField("lastSequence", lastSequence);
+                out.writeNumberProperty("firstSequence", firstSequence);
+                out.writeNumberProperty("lastSequence", lastSequence);
               }
-              out.writeNumberField("epoch", epoch);
+              out.writeNumberProperty("epoch", epoch);
               Append.writeW(out, w);
-              out.writeBooleanField("j", journal);
-              out.writeBooleanField("satisfied", satisfied);
-              out.writeBooleanField("committed", committed);
-              out.writeArrayFieldStart("copies");
+              out.writeBooleanProperty("j", journal);
+              out.writeBooleanProperty("satisfied", satisfied);
+              out.writeBooleanProperty("committed", committed);
+              out.writeArrayPropertyStart("copies");
               for (Copy copy : copies) {
                 out.writeStartObject();
-                out.writeStringField("node", copy.node);
-                out.writeBooleanField("stored", copy.stored);
-                out.writeBooleanField("durable", copy.durable);
+                out.writeStringProperty("node", copy.node);
+                out.writeBooleanProperty("stored", copy.stored);
+                out.writeBooleanProperty("durable", copy.durable);
                 out.writeEndObject();
               }
               out.writeEndArray();

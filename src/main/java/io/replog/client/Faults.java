@@ -70,29 +70,29 @@ public record Faults(
     return Json.write(
         out -> {
           if (delay != null) {
-            out.writeNumberField("delayMs", delay.toMillis());
+            out.writeNumberProperty("delayMs", delay.toMillis());
           }
           if (errorRate != null) {
-            out.writeNumberField("errorRate", errorRate.doubleValue());
+            out.writeNumberProperty("errorRate", errorRate.doubleValue());
           }
           if (errorAfterWrite != null) {
-            out.writeStringField("errorPhase", errorAfterWrite ? "after" : "before");
+            out.writeStringProperty("errorPhase", errorAfterWrite ? "after" : "before");
           }
           if (dropRate != null) {
-            out.writeNumberField("drop", dropRate.doubleValue());
+            out.writeNumberProperty("drop", dropRate.doubleValue());
           }
           if (partitionedFrom != null) {
-            out.writeArrayFieldStart("partitionedFrom");
+            out.writeArrayPropertyStart("partitionedFrom");
             for (String node : new TreeSet<>(partitionedFrom)) {
               out.writeString(node);
             }
             out.writeEndArray();
           }
           if (diskFull != null) {
-            out.writeBooleanField("diskFull", diskFull);
+            out.writeBooleanProperty("diskFull", diskFull);
           }
           if (fsyncDelay != null) {
-            out.writeNumberField("fsyncDelayMs", fsyncDelay.toMillis());
+            out.writeNumberProperty("fsyncDelayMs", fsyncDelay.toMillis());
           }
         });
   }

@@ -1,7 +1,5 @@
 package io.replog.client;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import io.replog.json.JsonFactories;
 import io.replog.json.JsonValues;
 import java.io.IOException;
@@ -14,6 +12,10 @@ import java.util.StringJoiner;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
 
 /**
  * A JSON object from a response. The getters return null for a member that is missing, null or of
@@ -27,11 +29,13 @@ record Json(Map<?, ?> members) {
    * @throws IOException if the text is not one JSON object
    */
   static Json read(String text) throws IOException {
-    try (JsonParser parser = JsonFactories.REMOTE.createParser(text)) {
+    try (JsonParser parser = JsonFactories.REMOTE.createParser(ObjectReadContext.empty(), text)) {
       if (parser.nextToken() != JsonToken.START_OBJECT) {
         throw new IOException("not a JSON object");
       }
       return new Json(JsonValues.readObject(parser));
+    } catch (JacksonException e) {
+      throw new IOException(e.getOriginalMessage(), e);
     }
   }
 

@@ -58,10 +58,10 @@ final class Lease {
         retries.call(Kind.READ, PATIENCE_TO_END),
         "fail",
         out -> {
-          out.writeStringField(
+          out.writeStringProperty(
               "error", error.substring(0, Math.min(error.length(), MAX_ERROR_CHARS)));
           if (pause != null) {
-            out.writeNumberField("pauseMs", pause.toMillis());
+            out.writeNumberProperty("pauseMs", pause.toMillis());
           }
         });
   }
@@ -71,8 +71,8 @@ final class Lease {
       throws ClientException {
     JsonValues.Content members =
         out -> {
-          out.writeStringField("action", action);
-          out.writeStringField("lease", id);
+          out.writeStringProperty("action", action);
+          out.writeStringProperty("lease", id);
           details.write(out);
         };
     try {

@@ -151,10 +151,10 @@ public final class Pools {
         reader,
         stream,
         out -> {
-          out.writeStringField("action", action);
-          out.writeStringField("from", from);
+          out.writeStringProperty("action", action);
+          out.writeStringProperty("from", from);
           if (isForced) {
-            out.writeBooleanField("force", true);
+            out.writeBooleanProperty("force", true);
           }
         });
   }

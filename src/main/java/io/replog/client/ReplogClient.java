@@ -527,7 +527,7 @@ public final class ReplogClient implements AutoCloseable {
    * @throws LostAnswerException if the outcome is unknown; the call can be repeated safely
    */
   public Trimmed trim(long before) throws ClientException {
-    String json = Json.write(out -> out.writeNumberField("before", before));
+    String json = Json.write(out -> out.writeNumberProperty("before", before));
     return retries.send(
         Kind.REPEATABLE_WRITE,
         node -> {
@@ -551,7 +551,7 @@ public final class ReplogClient implements AutoCloseable {
    *     consent
    */
   public long erase(boolean giveUpHistory) throws ClientException {
-    String json = Json.write(out -> out.writeBooleanField("giveUpHistory", giveUpHistory));
+    String json = Json.write(out -> out.writeBooleanProperty("giveUpHistory", giveUpHistory));
     return retries.<Long>send(
         Kind.REPEATABLE_WRITE,
         node -> {

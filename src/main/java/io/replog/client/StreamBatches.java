@@ -1,7 +1,5 @@
 package io.replog.client;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
 import io.replog.client.NamedStream.Stored;
 import io.replog.json.JsonFactories;
 import java.io.ByteArrayOutputStream;
@@ -12,6 +10,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.IntFunction;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.ObjectReadContext;
 
 /** Appends the batches of a {@link Producer} to a stream, as a producer of the protocol. */
 final class StreamBatches implements Producer.Target<byte[], String> {
@@ -109,11 +110,12 @@ final class StreamBatches implements Producer.Target<byte[], String> {
   private static void checkJson(byte[] data) {
     try (JsonParser json =
         JsonFactories.STREAM_VALUES.createParser(
+            ObjectReadContext.empty(),
             StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(data)).toString())) {
       if (json.nextToken() == null || json.skipChildren().nextToken() != null) {
         throw new IllegalArgumentException("not exactly one JSON value");
       }
-    } catch (JsonProcessingException e) {
+    } catch (JacksonException e) {
       throw new IllegalArgumentException("not JSON: " + e.getOriginalMessage(), e);
     } catch (IOException e) {
       throw new IllegalArgumentException("not JSON in UTF-8", e);

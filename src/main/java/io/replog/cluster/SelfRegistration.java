@@ -6,6 +6,7 @@ import io.micronaut.http.client.exceptions.HttpClientException;
 import io.micronaut.http.client.exceptions.HttpClientResponseException;
 import io.micronaut.scheduling.annotation.Scheduled;
 import io.micronaut.serde.annotation.Serdeable;
+import io.micronaut.serde.annotation.SerdeableGenerated;
 import jakarta.inject.Singleton;
 import java.net.URI;
 import java.util.Map;
@@ -37,6 +38,7 @@ public final class SelfRegistration {
 
   /** Body of {@code POST /secondaries}. */
   @Serdeable
+  @SerdeableGenerated(skip = true) // javac warns of the generated sources
   record Registration(String id, String url) {}
 
   private final Target target;

@@ -1,15 +1,14 @@
 package io.replog.evidence;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.replog.core.Hash;
 import io.replog.json.JsonValues;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 import java.util.Optional;
 import java.util.Set;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * A proof that a node lied: two statements that contradict each other, both signed by that node.
@@ -166,30 +165,30 @@ public record Equivocation(Signed<?> first, Signed<?> second) implements SignedE
   }
 
   /** Writes the JSON object as part of a larger document. */
-  public void write(JsonGenerator json) throws IOException {
+  public void write(JsonGenerator json) {
     json.writeStartObject();
-    json.writeStringField("type", TYPE);
-    json.writeStringField("node", node());
-    json.writeNumberField("epoch", epoch());
-    json.writeStringField("kind", kind().text());
-    json.writeFieldName("first");
+    json.writeStringProperty("type", TYPE);
+    json.writeStringProperty("node", node());
+    json.writeNumberProperty("epoch", epoch());
+    json.writeStringProperty("kind", kind().text());
+    json.writeName("first");
     write(json, first);
-    json.writeFieldName("second");
+    json.writeName("second");
     write(json, second);
     json.writeEndObject();
   }
 
-  private static void write(JsonGenerator json, Signed<?> signed) throws IOException {
+  private static void write(JsonGenerator json, Signed<?> signed) {
     Statement statement = signed.statement();
     json.writeStartObject();
-    json.writeStringField("cluster", statement.cluster().toString());
-    json.writeNumberField("epoch", statement.epoch());
+    json.writeStringProperty("cluster", statement.cluster().toString());
+    json.writeNumberProperty("epoch", statement.epoch());
     if (statement instanceof LogHead head) {
-      json.writeNumberField("number", head.number());
+      json.writeNumberProperty("number", head.number());
     }
-    json.writeNumberField("sequence", statement.sequence());
-    json.writeStringField("hash", statement.hash().toString());
-    json.writeStringField("signature", signed.signature().toString());
+    json.writeNumberProperty("sequence", statement.sequence());
+    json.writeStringProperty("hash", statement.hash().toString());
+    json.writeStringProperty("signature", signed.signature().toString());
     json.writeEndObject();
   }
 }

@@ -2,12 +2,10 @@ package io.replog.evidence;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.replog.core.Entry;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.json.JsonValues;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
@@ -16,6 +14,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * A proof that an entry is certified: a quorum of the nodes in a key ring has attested it. Anybody
@@ -154,26 +153,26 @@ public record Receipt(
   }
 
   /** Writes the JSON object as part of a larger document. */
-  public void write(JsonGenerator json) throws IOException {
+  public void write(JsonGenerator json) {
     json.writeStartObject();
-    json.writeStringField("type", TYPE);
-    json.writeStringField("cluster", cluster.toString());
-    json.writeNumberField("sequence", sequence);
-    json.writeNumberField("epoch", epoch);
-    json.writeNumberField("timestamp", timestamp);
+    json.writeStringProperty("type", TYPE);
+    json.writeStringProperty("cluster", cluster.toString());
+    json.writeNumberProperty("sequence", sequence);
+    json.writeNumberProperty("epoch", epoch);
+    json.writeNumberProperty("timestamp", timestamp);
     if (key != null) {
-      json.writeStringField("key", key);
+      json.writeStringProperty("key", key);
     }
-    json.writeStringField("message", message);
-    json.writeStringField("previousHash", previousHash.toString());
-    json.writeStringField("hash", hash.toString());
-    json.writeStringField("ring", ring.toString());
-    json.writeNumberField("quorum", quorum);
-    json.writeArrayFieldStart("attestations");
+    json.writeStringProperty("message", message);
+    json.writeStringProperty("previousHash", previousHash.toString());
+    json.writeStringProperty("hash", hash.toString());
+    json.writeStringProperty("ring", ring.toString());
+    json.writeNumberProperty("quorum", quorum);
+    json.writeArrayPropertyStart("attestations");
     for (Vote vote : votes) {
       json.writeStartObject();
-      json.writeStringField("node", vote.node());
-      json.writeStringField("signature", vote.signature().toString());
+      json.writeStringProperty("node", vote.node());
+      json.writeStringProperty("signature", vote.signature().toString());
       json.writeEndObject();
     }
     json.writeEndArray();

@@ -2,13 +2,9 @@ package io.replog.evidence;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import io.replog.core.Hash;
 import io.replog.json.JsonFactories;
 import io.replog.json.JsonValues;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -16,6 +12,11 @@ import java.util.Set;
 import java.util.UUID;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Parses a JSON object from an untrusted source. The parser ignores unknown members. It rejects
@@ -40,7 +41,7 @@ final class UntrustedJson {
     if (text.length() > MAX_CHARS) {
       throw new BadEvidenceException("longer than " + MAX_CHARS + " characters");
     }
-    try (JsonParser parser = FACTORY.createParser(text)) {
+    try (JsonParser parser = FACTORY.createParser(ObjectReadContext.empty(), text)) {
       if (parser.nextToken() != JsonToken.START_OBJECT) {
         throw new BadEvidenceException("not a JSON object");
       }
@@ -49,7 +50,7 @@ final class UntrustedJson {
         throw new BadEvidenceException("more than one JSON object");
       }
       return new UntrustedJson(members, "");
-    } catch (IOException e) {
+    } catch (JacksonException e) {
       String line = String.valueOf(e.getMessage()).lines().findFirst().orElse("");
       throw new BadEvidenceException("not JSON: " + line, e);
     }

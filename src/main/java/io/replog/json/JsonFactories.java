@@ -1,21 +1,31 @@
 package io.replog.json;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.StreamReadConstraints;
-import com.fasterxml.jackson.core.StreamReadFeature;
-import com.fasterxml.jackson.core.StreamWriteFeature;
+import tools.jackson.core.StreamReadConstraints;
+import tools.jackson.core.StreamReadFeature;
+import tools.jackson.core.StreamWriteFeature;
+import tools.jackson.core.json.JsonFactory;
+import tools.jackson.core.json.JsonWriteFeature;
+import tools.jackson.core.util.JsonRecyclerPools;
 
 /** Every configuration of Jackson's parsers and generators in this program. */
 public final class JsonFactories {
-  /** For files and the program's own text. Only its parsers reject bytes that are not UTF-8. */
-  public static final JsonFactory LOCAL = new JsonFactory();
+  private static final StreamReadConstraints LIMITS =
+      StreamReadConstraints.builder().maxNestingDepth(1000).maxStringLength(20_000_000).build();
+
+  /** For files and the program's own text. It writes a surrogate as an escape. */
+  public static final JsonFactory LOCAL =
+      JsonFactory.builder()
+          .disable(JsonWriteFeature.COMBINE_UNICODE_SURROGATES_IN_UTF8)
+          .recyclerPool(JsonRecyclerPools.threadLocalPool())
+          .streamReadConstraints(LIMITS)
+          .build();
 
   /**
    * For text from the network. Otherwise the factory would keep the member names of all requests
    * and responses, also of rejected ones.
    */
   public static final JsonFactory REMOTE =
-      JsonFactory.builder().disable(JsonFactory.Feature.CANONICALIZE_FIELD_NAMES).build();
+      LOCAL.rebuild().disable(JsonFactory.Feature.CANONICALIZE_PROPERTY_NAMES).build();
 
   /** For the values of streams, in which a node limits only the total length. */
   public static final JsonFactory STREAM_VALUES =
@@ -37,8 +47,7 @@ public final class JsonFactories {
         .rebuild()
         .disable(StreamWriteFeature.AUTO_CLOSE_TARGET)
         .disable(StreamWriteFeature.FLUSH_PASSED_TO_STREAM)
-        .streamReadConstraints(
-            StreamReadConstraints.builder().maxStringLength(maxStringLength).build())
+        .streamReadConstraints(LIMITS.rebuild().maxStringLength(maxStringLength).build())
         .build();
   }
 

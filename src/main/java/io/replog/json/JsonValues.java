@@ -1,8 +1,5 @@
 package io.replog.json;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.io.StringWriter;
 import java.io.UncheckedIOException;
@@ -11,6 +8,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectWriteContext;
 
 /** Reads a JSON object into a map, and writes a JSON value into a string. */
 public final class JsonValues {
@@ -26,7 +27,8 @@ public final class JsonValues {
   /** Returns one value on one line. */
   public static String write(Content value) {
     StringWriter text = new StringWriter();
-    try (JsonGenerator json = JsonFactories.LOCAL.createGenerator(text)) {
+    try (JsonGenerator json =
+        JsonFactories.LOCAL.createGenerator(ObjectWriteContext.empty(), text)) {
       value.write(json);
     } catch (IOException e) {
       throw new UncheckedIOException("cannot write JSON to memory", e);
@@ -38,7 +40,7 @@ public final class JsonValues {
    * Reads the object that the parser has entered. The values are strings, numbers, booleans, null,
    * and lists and maps of them. The parser decides about limits and duplicate members.
    */
-  public static Map<String, @Nullable Object> readObject(JsonParser parser) throws IOException {
+  public static Map<String, @Nullable Object> readObject(JsonParser parser) {
     Map<String, @Nullable Object> members = new LinkedHashMap<>();
     while (parser.nextToken() != JsonToken.END_OBJECT) {
       String name = parser.currentName();
@@ -48,7 +50,7 @@ public final class JsonValues {
     return members;
   }
 
-  private static @Nullable Object readValue(JsonParser parser) throws IOException {
+  private static @Nullable Object readValue(JsonParser parser) {
     return switch (parser.currentToken()) {
       case START_OBJECT -> readObject(parser);
       case START_ARRAY -> {
@@ -61,7 +63,7 @@ public final class JsonValues {
       case VALUE_NUMBER_INT, VALUE_NUMBER_FLOAT -> parser.getNumberValue();
       case VALUE_TRUE, VALUE_FALSE -> parser.getBooleanValue();
       case VALUE_NULL -> null;
-      default -> parser.getText();
+      default -> parser.getString();
     };
   }
 }

@@ -3,12 +3,11 @@ package io.replog.observability;
 import ch.qos.logback.classic.pattern.ThrowableProxyConverter;
 import ch.qos.logback.classic.spi.ILoggingEvent;
 import ch.qos.logback.core.encoder.EncoderBase;
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.replog.json.JsonValues;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * Formats log events as JSON, one object in each line. The members are {@code time}, {@code level},
@@ -44,21 +43,21 @@ public final class JsonLines extends EncoderBase<ILoggingEvent> {
     return (JsonValues.write(json -> write(json, event)) + "\n").getBytes(StandardCharsets.UTF_8);
   }
 
-  private void write(JsonGenerator json, ILoggingEvent event) throws IOException {
+  private void write(JsonGenerator json, ILoggingEvent event) {
     json.writeStartObject();
-    json.writeStringField("time", event.getInstant().toString());
-    json.writeStringField("level", event.getLevel().toString());
-    json.writeStringField("logger", event.getLoggerName());
-    json.writeStringField("thread", event.getThreadName());
-    json.writeStringField("message", event.getFormattedMessage());
+    json.writeStringProperty("time", event.getInstant().toString());
+    json.writeStringProperty("level", event.getLevel().toString());
+    json.writeStringProperty("logger", event.getLoggerName());
+    json.writeStringProperty("thread", event.getThreadName());
+    json.writeStringProperty("message", event.getFormattedMessage());
     writeKeys(json, event);
     if (event.getThrowableProxy() != null) {
-      json.writeStringField("exception", stack.convert(event));
+      json.writeStringProperty("exception", stack.convert(event));
     }
     json.writeEndObject();
   }
 
-  private static void writeKeys(JsonGenerator json, ILoggingEvent event) throws IOException {
+  private static void writeKeys(JsonGenerator json, ILoggingEvent event) {
     Object[] arguments = event.getArgumentArray();
     if (arguments == null || event.getMessage() == null) {
       return;
@@ -69,7 +68,7 @@ public final class JsonLines extends EncoderBase<ILoggingEvent> {
       if (key == null) {
         continue;
       }
-      json.writeFieldName(key);
+      json.writeName(key);
       switch (arguments[i]) {
         case null -> json.writeNull();
         case Integer value -> json.writeNumber(value);

@@ -176,7 +176,8 @@ class ReceiptTest {
     assertBad(good.replace("\"message\":\"hello\"", "\"message\":null"), "member message must be");
     assertBad(good.replace("\"hash\":\"", "\"hash\":\"z"), "member hash must be 64 hexadecimal");
     assertBad(
-        good.replace("\"message\":", "\"message\":\"other\",\"message\":"), "Duplicate field");
+        good.replace("\"message\":", "\"message\":\"other\",\"message\":"),
+        "Duplicate Object property");
     assertBad(
         good.replace("\"node\":\"b\"", "\"node\":\"\""), "member attestations[1].node must be 1");
     assertBad(

@@ -9,9 +9,6 @@ import ch.qos.logback.classic.LoggerContext;
 import ch.qos.logback.classic.joran.JoranConfigurator;
 import ch.qos.logback.classic.spi.LoggingEvent;
 import ch.qos.logback.core.status.Status;
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -22,6 +19,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.json.JsonFactory;
 
 class JsonLinesTest {
   private static final Pattern ROW = Pattern.compile("(?m)^\\| `(\\w+)` \\|");
@@ -39,13 +40,13 @@ class JsonLinesTest {
     String text = new String(encoder.encode(event), UTF_8);
     assertThat(text).endsWith("}\n").hasLineCount(1);
     Map<String, Object> members = new LinkedHashMap<>();
-    try (JsonParser json = new JsonFactory().createParser(text)) {
+    try (JsonParser json = new JsonFactory().createParser(ObjectReadContext.empty(), text)) {
       assertThat(json.nextToken()).isEqualTo(JsonToken.START_OBJECT);
       while (json.nextToken() != JsonToken.END_OBJECT) {
         JsonToken value = json.nextToken();
         members.put(
             json.currentName(),
-            value == JsonToken.VALUE_NUMBER_INT ? (Object) json.getLongValue() : json.getText());
+            value == JsonToken.VALUE_NUMBER_INT ? (Object) json.getLongValue() : json.getString());
       }
     }
     return members;

@@ -2,18 +2,19 @@ package io.replog.cli.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import io.replog.config.Spelling;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.json.JsonFactories;
 import io.replog.json.JsonValues;
-import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
 
 /**
  * A line of an export that is no entry. The export of a compacted log has a {@link Version}, the
@@ -70,7 +71,7 @@ sealed interface ExportMark {
   /** Returns empty if a line is no mark. Accepts the same spellings as {@link EntryJsonLine}. */
   static Optional<ExportMark> parse(byte[] line) {
     Map<String, String> members = new TreeMap<>(String.CASE_INSENSITIVE_ORDER);
-    try (JsonParser json = JsonFactories.LOCAL.createParser(line)) {
+    try (JsonParser json = JsonFactories.LOCAL.createParser(ObjectReadContext.empty(), line)) {
       if (json.nextToken() != JsonToken.START_OBJECT) {
         return Optional.empty();
       }
@@ -92,7 +93,7 @@ sealed interface ExportMark {
                   number(members, "completeAt"),
                   members.containsKey("origin") ? Hash.parse(members.get("origin")) : null,
                   Hash.parse(members.getOrDefault("hash", ""))));
-    } catch (IOException | IllegalArgumentException noMark) {
+    } catch (JacksonException | IllegalArgumentException noMark) {
       return Optional.empty();
     }
   }

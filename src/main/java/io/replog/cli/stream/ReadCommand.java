@@ -161,13 +161,13 @@ abstract class ReadCommand extends OneStreamCommand {
       return JsonValues.write(
               json -> {
                 json.writeStartObject();
-                json.writeStringField("start", start);
-                json.writeStringField("offset", append.nextOffset());
+                json.writeStringProperty("start", start);
+                json.writeStringProperty("offset", append.nextOffset());
                 if (StreamPage.isJson(append.contentType())) {
-                  json.writeFieldName("messages");
+                  json.writeName("messages");
                   json.writeRawValue(oneLine(append.text()));
                 } else {
-                  json.writeBinaryField("base64", append.data());
+                  json.writeBinaryProperty("base64", append.data());
                 }
                 json.writeEndObject();
               })

@@ -1,7 +1,6 @@
 package io.replog.http.admin;
 
 import com.fasterxml.jackson.annotation.JsonInclude;
-import com.fasterxml.jackson.core.JsonParser;
 import io.micronaut.jackson.core.tree.JsonNodeTreeCodec;
 import io.micronaut.json.tree.JsonNode;
 import io.micronaut.serde.annotation.Serdeable;
@@ -35,6 +34,8 @@ import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.ObjectReadContext;
 
 /**
  * The JSON of {@code GET /cluster} and {@code GET /cluster/events}. Fields without a value are left
@@ -403,7 +404,7 @@ record ClusterDocument(
 
   /** Returns a proof in the format of {@link Equivocation}, so that clients can verify it. */
   private static JsonNode json(Equivocation proof) {
-    try (JsonParser json = Json.factory().createParser(proof.toJson())) {
+    try (JsonParser json = Json.factory().createParser(ObjectReadContext.empty(), proof.toJson())) {
       json.nextToken();
       return JsonNodeTreeCodec.getInstance().readTree(json);
     } catch (IOException e) {

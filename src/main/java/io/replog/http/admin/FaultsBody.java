@@ -1,17 +1,16 @@
 package io.replog.http.admin;
 
-import com.fasterxml.jackson.core.JsonToken;
 import io.replog.http.problem.Json;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.StrictJsonReader;
 import io.replog.node.api.Faults;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import tools.jackson.core.JsonToken;
 
 /**
  * Reads and writes the JSON of injected faults, for {@link FaultsController} and the dashboard's
@@ -62,22 +61,22 @@ public final class FaultsBody {
     return Json.bytes(
         json -> {
           json.writeStartObject();
-          json.writeNumberField("delayMs", faults.delay().toMillis());
-          json.writeNumberField("errorRate", faults.errorRate());
-          json.writeStringField("errorPhase", faults.errorAfterWrite() ? "after" : "before");
-          json.writeNumberField("drop", faults.dropRate());
-          json.writeArrayFieldStart("partitionedFrom");
+          json.writeNumberProperty("delayMs", faults.delay().toMillis());
+          json.writeNumberProperty("errorRate", faults.errorRate());
+          json.writeStringProperty("errorPhase", faults.errorAfterWrite() ? "after" : "before");
+          json.writeNumberProperty("drop", faults.dropRate());
+          json.writeArrayPropertyStart("partitionedFrom");
           for (String node : new TreeSet<>(faults.partitionedFrom())) {
             json.writeString(node);
           }
           json.writeEndArray();
-          json.writeBooleanField("diskFull", faults.diskFull());
-          json.writeNumberField("fsyncDelayMs", faults.fsyncDelay().toMillis());
+          json.writeBooleanProperty("diskFull", faults.diskFull());
+          json.writeNumberProperty("fsyncDelayMs", faults.fsyncDelay().toMillis());
           json.writeEndObject();
         });
   }
 
-  private static Object value(String name, StrictJsonReader value) throws IOException {
+  private static Object value(String name, StrictJsonReader value) {
     return switch (name) {
       case "delayMs", "fsyncDelayMs" ->
           Duration.ofMillis(value.wholeNumber(0, MAX_DELAY.toMillis()));
@@ -89,7 +88,7 @@ public final class FaultsBody {
     };
   }
 
-  private static boolean isAfter(StrictJsonReader value) throws IOException {
+  private static boolean isAfter(StrictJsonReader value) {
     return switch (value.keyword()) {
       case "before" -> false;
       case "after" -> true;
@@ -97,7 +96,7 @@ public final class FaultsBody {
     };
   }
 
-  private static Set<String> nodes(StrictJsonReader value) throws IOException {
+  private static Set<String> nodes(StrictJsonReader value) {
     if (value.token() != JsonToken.START_ARRAY) {
       throw value.invalidValue("must be a list of node ids");
     }

@@ -3,7 +3,6 @@ package io.replog.http.admin;
 import io.micronaut.serde.annotation.Serdeable;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.StrictJsonReader;
-import java.io.IOException;
 import java.net.URI;
 import java.net.URISyntaxException;
 import java.util.List;
@@ -40,7 +39,7 @@ public record SecondaryBody(String id, String url) {
     return new SecondaryBody(id, url);
   }
 
-  private static String id(StrictJsonReader value) throws IOException {
+  private static String id(StrictJsonReader value) {
     String text = value.text();
     if (!ID.matcher(text).matches()) {
       throw value.invalidValue(
@@ -49,7 +48,7 @@ public record SecondaryBody(String id, String url) {
     return text;
   }
 
-  private static String url(StrictJsonReader value) throws IOException {
+  private static String url(StrictJsonReader value) {
     String text = value.text();
     if (text.length() > MAX_URL_LENGTH) {
       throw value.invalidValue("may have at most " + MAX_URL_LENGTH + " characters");

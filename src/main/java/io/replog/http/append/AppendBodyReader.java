@@ -2,7 +2,6 @@ package io.replog.http.append;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonToken;
 import io.replog.config.Spelling;
 import io.replog.core.WriteConcern;
 import io.replog.http.problem.Problem;
@@ -13,7 +12,6 @@ import io.replog.http.request.QueryParameters;
 import io.replog.http.request.RequestBody;
 import io.replog.http.request.StrictJsonReader;
 import io.replog.text.Mark;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -23,6 +21,7 @@ import java.util.Locale;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonToken;
 
 /**
  * Parses the body and the query parameters of an append request. Its errors name the invalid field
@@ -259,7 +258,7 @@ public final class AppendBodyReader {
     }
   }
 
-  private void readMember(String name, StrictJsonReader value) throws IOException {
+  private void readMember(String name, StrictJsonReader value) {
     switch (name) {
       case "message", "msg" -> {
         setMessageMember(name);
@@ -310,7 +309,7 @@ public final class AppendBodyReader {
     messageMember = name;
   }
 
-  private void readMessages(StrictJsonReader value) throws IOException {
+  private void readMessages(StrictJsonReader value) {
     if (value.token() != JsonToken.START_ARRAY) {
       throw value.invalidValue("must be a list of strings");
     }
@@ -322,7 +321,7 @@ public final class AppendBodyReader {
     }
   }
 
-  private void readKeys(StrictJsonReader value) throws IOException {
+  private void readKeys(StrictJsonReader value) {
     if (value.token() == JsonToken.START_ARRAY) {
       while (keys.size() <= MAX_KEYS && value.next() != JsonToken.END_ARRAY) {
         boolean isNull = value.token() == JsonToken.VALUE_NULL;

@@ -3,8 +3,6 @@ package io.replog.http.append;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
 import io.micronaut.http.HttpHeaders;
 import io.replog.http.problem.Json;
 import io.replog.http.problem.ProblemException;
@@ -13,13 +11,16 @@ import io.replog.http.request.ContentType;
 import io.replog.http.request.RequestBody;
 import io.replog.http.request.StrictJsonReader;
 import io.replog.text.Mark;
-import java.io.IOException;
 import java.net.URLDecoder;
 import java.util.Base64;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.ObjectReadContext;
 
 /**
  * Converts a CloudEvent in the binary mode of the HTTP binding, whose attributes are {@code ce-}
@@ -46,7 +47,7 @@ final class CloudEvent {
         json -> {
           json.writeStartObject();
           for (var attribute : attributes.entrySet()) {
-            json.writeStringField(attribute.getKey(), attribute.getValue());
+            json.writeStringProperty(attribute.getKey(), attribute.getValue());
           }
           if (data.length > 0) {
             writeData(json, type, data);
@@ -97,20 +98,19 @@ final class CloudEvent {
     return AppendHeaders.utf8(header, URLDecoder.decode(encoded, ISO_8859_1));
   }
 
-  private static void writeData(JsonGenerator json, ContentType type, byte[] data)
-      throws IOException {
+  private static void writeData(JsonGenerator json, ContentType type, byte[] data) {
     boolean isJson = hasJson(type);
     byte[] utf8 = type.charset().equals(UTF_8) ? data : type.toUtf8(data);
     boolean isText = RequestBody.isUtf8(utf8);
     int mark = isJson ? Mark.lengthInUtf8(utf8) : 0;
     String text = new String(utf8, mark, utf8.length - mark, UTF_8);
     if (isText && isJson && isOneJsonValue(text)) {
-      json.writeFieldName("data");
+      json.writeName("data");
       json.writeRawValue(text);
     } else if (isText && hasPlainText(type)) {
-      json.writeStringField("data", text);
+      json.writeStringProperty("data", text);
     } else {
-      json.writeStringField("data_base64", Base64.getEncoder().encodeToString(data));
+      json.writeStringProperty("data_base64", Base64.getEncoder().encodeToString(data));
     }
   }
 
@@ -129,9 +129,9 @@ final class CloudEvent {
   }
 
   private static boolean isOneJsonValue(String text) {
-    try (JsonParser parser = Json.factory().createParser(text)) {
+    try (JsonParser parser = Json.factory().createParser(ObjectReadContext.empty(), text)) {
       return parser.nextToken() != null && parser.skipChildren().nextToken() == null;
-    } catch (IOException notJson) {
+    } catch (JacksonException notJson) {
       return false;
     }
   }

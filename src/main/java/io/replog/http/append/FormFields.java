@@ -2,16 +2,15 @@ package io.replog.http.append;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.replog.http.problem.Json;
 import io.replog.http.request.QueryParameters;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
 
 /** Translates an HTML form, so that {@link AppendBodyReader} can tell whether it is an append. */
 final class FormFields {
@@ -36,7 +35,7 @@ final class FormFields {
     }
     String form = new String(body, UTF_8);
     var json = new ByteArrayOutputStream();
-    try (JsonGenerator out = Json.factory().createGenerator(json)) {
+    try (JsonGenerator out = Json.factory().createGenerator(ObjectWriteContext.empty(), json)) {
       out.writeStartObject();
       Matcher field = FIELD.matcher(form);
       boolean hasList = false;
@@ -45,16 +44,14 @@ final class FormFields {
         if (name == null) {
           return null;
         } else if (!name.equals(list)) {
-          out.writeStringField(name, field.group(2));
+          out.writeStringProperty(name, field.group(2));
         } else if (!hasList) {
           hasList = true;
-          out.writeFieldName(name);
+          out.writeName(name);
           out.writeArray(new String[] {field.group(2)}, 0, 1);
         }
       }
       out.writeEndObject();
-    } catch (IOException e) {
-      throw new UncheckedIOException("writing to memory failed", e);
     }
     return json.toByteArray();
   }

@@ -39,12 +39,6 @@ import org.slf4j.LoggerFactory;
  */
 public abstract class Exchange {
   /**
-   * A {@code Content-Length} that the client does not get. The framework would close the connection
-   * after a response to {@code HEAD} without that header.
-   */
-  public static final String NO_LENGTH = "-1";
-
-  /**
    * A header with the length of a {@link StreamBody}. The last response of a connection has it as
    * {@code Content-Length}, and others have chunks. HTTP/1.0 has no chunks, and after {@code
    * Connection: close}, the {@code fetch} of Node.js takes chunks that break off for a whole body.
@@ -276,9 +270,6 @@ public abstract class Exchange {
     }
     if (isOfStream) {
       Cors.confine(head.headers());
-      if (head.headers().contains(HttpHeaderNames.CONTENT_LENGTH, NO_LENGTH, false)) {
-        head.headers().remove(HttpHeaderNames.CONTENT_LENGTH);
-      }
     }
     return staysOpen;
   }

@@ -1,7 +1,5 @@
 package io.replog.http.forward;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import io.micronaut.http.HttpResponse;
 import io.replog.http.problem.Json;
 import io.replog.http.request.StrictJsonReader;
@@ -11,10 +9,13 @@ import io.replog.node.read.Doubt;
 import io.replog.node.read.MasterCalls.Index;
 import io.replog.node.read.MasterCalls.Reply;
 import io.replog.node.read.MasterCalls.Request;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
 
 /** The bodies of {@code POST /read-index}. */
 public final class ReadIndexJson {
@@ -30,8 +31,8 @@ public final class ReadIndexJson {
     return Json.bytes(
         json -> {
           json.writeStartObject();
-          json.writeNumberField(COMMITTED, request.committed());
-          json.writeArrayFieldStart(RENEW);
+          json.writeNumberProperty(COMMITTED, request.committed());
+          json.writeArrayPropertyStart(RENEW);
           for (String name : request.renew()) {
             json.writeString(name);
           }
@@ -44,9 +45,9 @@ public final class ReadIndexJson {
     return Json.bytes(
         json -> {
           json.writeStartObject();
-          json.writeNumberField(COMMITTED, index.sequence());
+          json.writeNumberProperty(COMMITTED, index.sequence());
           if (index.hash() != null) {
-            json.writeStringField(HASH, index.hash());
+            json.writeStringProperty(HASH, index.hash());
           }
           json.writeEndObject();
         });
@@ -93,11 +94,11 @@ public final class ReadIndexJson {
     if (response.code() != 200 || !(response.body() instanceof byte[] body)) {
       return Map.of();
     }
-    try (JsonParser parser = JsonFactories.REMOTE.createParser(body)) {
+    try (JsonParser parser = JsonFactories.REMOTE.createParser(ObjectReadContext.empty(), body)) {
       return parser.nextToken() == JsonToken.START_OBJECT
           ? JsonValues.readObject(parser)
           : Map.of();
-    } catch (IOException notJson) {
+    } catch (JacksonException notJson) {
       return Map.of();
     }
   }

@@ -1,13 +1,12 @@
 package io.replog.http.problem;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.replog.core.FrameCodec;
 import io.replog.json.JsonFactories;
 import io.replog.json.LineSeparators;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * Writes problems and other short responses as JSON with Jackson's streaming API. {@code
@@ -21,16 +20,14 @@ public final class Json {
   /** Writes one JSON value. */
   @FunctionalInterface
   public interface Value {
-    void write(JsonGenerator json) throws IOException;
+    void write(JsonGenerator json);
   }
 
   /** Returns one JSON value as UTF-8. */
   public static byte[] bytes(Value value) {
     ByteArrayOutputStream out = new ByteArrayOutputStream(256);
-    try (JsonGenerator json = FACTORY.createGenerator(out)) {
+    try (JsonGenerator json = FACTORY.createGenerator(ObjectWriteContext.empty(), out)) {
       value.write(json);
-    } catch (IOException e) {
-      throw new UncheckedIOException("writing to memory failed", e);
     }
     return LineSeparators.escape(out.toByteArray());
   }

@@ -2,18 +2,17 @@ package io.replog.http.problem;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.HttpStatus;
 import io.micronaut.http.MediaType;
 import io.micronaut.http.MutableHttpResponse;
-import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * An HTTP error in the problem details format of RFC 9457. Controllers return its {@link
@@ -194,20 +193,21 @@ public record Problem(Kind kind, String detail, Map<String, Object> facts) {
     return Json.bytes(json -> write(json, kind.status));
   }
 
-  private void write(JsonGenerator json, HttpStatus status) throws IOException {
+  private void write(JsonGenerator json, HttpStatus status) {
     json.writeStartObject();
-    json.writeStringField("type", kind.uri());
-    json.writeStringField("title", kind.title);
-    json.writeNumberField("status", status.getCode());
-    json.writeStringField("detail", detail);
+    json.writeStringProperty("type", kind.uri());
+    json.writeStringProperty("title", kind.title);
+    json.writeNumberProperty("status", status.getCode());
+    json.writeStringProperty("detail", detail);
     for (Map.Entry<String, Object> fact : facts.entrySet()) {
-      json.writeFieldName(fact.getKey());
+      json.writeName(fact.getKey());
       writeFact(json, fact.getValue());
     }
     json.writeEndObject();
   }
 
-  private static void writeFact(JsonGenerator json, Object fact) throws IOException {
+  /** Writes a boolean, a whole number or a collection as such, and any other value as text. */
+  public static void writeFact(JsonGenerator json, Object fact) {
     switch (fact) {
       case Boolean value -> json.writeBoolean(value);
       case Integer value -> json.writeNumber(value);

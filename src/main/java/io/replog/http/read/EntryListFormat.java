@@ -1,15 +1,14 @@
 package io.replog.http.read;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.replog.core.AppendOutcome.Appended;
 import io.replog.core.Cursor;
 import io.replog.core.EntryCursor;
 import io.replog.http.problem.Json;
 import io.replog.http.response.AppendedJson;
 import io.replog.node.api.MasterApi.EntryTimeline;
-import java.io.IOException;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * Writes a list of entries: its beginning, each entry and its end. {@link EntryListSource} streams
@@ -93,18 +92,18 @@ public interface EntryListFormat extends EntryFormat {
     }
 
     /** Writes an object with the nodes that have the entry, and the events of its replication. */
-    private static void timeline(JsonGenerator json, EntryTimeline timeline) throws IOException {
+    private static void timeline(JsonGenerator json, EntryTimeline timeline) {
       json.writeStartObject();
       AppendedJson.copies(json, timeline.copies());
-      json.writeArrayFieldStart("timeline");
+      json.writeArrayPropertyStart("timeline");
       for (EntryTimeline.Event event : timeline.timeline()) {
         json.writeStartObject();
-        json.writeNumberField("at", event.at());
+        json.writeNumberProperty("at", event.at());
         if (event.ms() >= 0) {
-          json.writeNumberField("ms", event.ms());
+          json.writeNumberProperty("ms", event.ms());
         }
-        json.writeStringField("node", event.node());
-        json.writeStringField("event", event.event());
+        json.writeStringProperty("node", event.node());
+        json.writeStringProperty("event", event.event());
         json.writeEndObject();
       }
       json.writeEndArray();

@@ -3,11 +3,6 @@ package io.replog.http.request;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonParseException;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
-import com.fasterxml.jackson.core.exc.StreamConstraintsException;
-import com.fasterxml.jackson.core.io.JsonEOFException;
 import io.replog.config.Spelling;
 import io.replog.core.FrameCodec;
 import io.replog.http.problem.Json;
@@ -17,9 +12,7 @@ import io.replog.http.problem.ProblemException;
 import io.replog.http.response.MemoryBudget;
 import io.replog.text.Mark;
 import java.io.ByteArrayInputStream;
-import java.io.IOException;
 import java.io.InputStreamReader;
-import java.io.UncheckedIOException;
 import java.nio.charset.Charset;
 import java.util.Arrays;
 import java.util.Collection;
@@ -29,6 +22,12 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.exc.StreamConstraintsException;
+import tools.jackson.core.exc.StreamReadException;
+import tools.jackson.core.exc.UnexpectedEndOfInputException;
 
 /**
  * Parses the JSON object in a request body as a stream of tokens, for classes such as {@code
@@ -46,7 +45,7 @@ public final class StrictJsonReader {
 
   /** Reads the value of one field. The reader is at the first token of the value. */
   public interface MemberHandler {
-    void read(String member, StrictJsonReader value) throws IOException;
+    void read(String member, StrictJsonReader value);
   }
 
   /**
@@ -102,7 +101,7 @@ public final class StrictJsonReader {
   }
 
   private interface RootReader {
-    void read(JsonParser parser) throws IOException;
+    void read(JsonParser parser);
   }
 
   private static void parse(byte[] bytes, Charset charset, String shape, RootReader root) {
@@ -118,9 +117,9 @@ public final class StrictJsonReader {
     } catch (StreamConstraintsException e) {
       throw ProblemException.invalid(
           "a member name or number in the body is too long, or its nesting too deep");
-    } catch (JsonEOFException e) {
+    } catch (UnexpectedEndOfInputException e) {
       throw ProblemException.invalid("the body ends within the JSON " + shape);
-    } catch (JsonParseException e) {
+    } catch (StreamReadException e) {
       // Jackson adds advice for Java programmers
       String cause =
           e.getOriginalMessage()
@@ -129,25 +128,25 @@ public final class StrictJsonReader {
                       + " enabling).*",
                   "");
       throw ProblemException.invalid("the body is not JSON: " + cause);
-    } catch (IOException e) {
-      throw new UncheckedIOException("reading from memory failed", e);
     }
   }
 
   /** Decodes a long body in parts, because the whole text would take several times its length. */
-  private static JsonParser parser(byte[] bytes, Charset charset) throws IOException {
+  private static JsonParser parser(byte[] bytes, Charset charset) {
     int from = Mark.lengthInUtf8(bytes);
     int length = bytes.length - from;
     return length <= MemoryBudget.MIN_CHUNK_BYTES
-        ? Json.factory().createParser(new String(bytes, from, length, charset))
+        ? Json.factory()
+            .createParser(ObjectReadContext.empty(), new String(bytes, from, length, charset))
         : Json.factory()
             .createParser(
+                ObjectReadContext.empty(),
                 new InputStreamReader(new ByteArrayInputStream(bytes, from, length), charset));
   }
 
   /** Returns the value of a field. The reader is at the first token of the value. */
   public interface ValueReader<T> {
-    T read(String member, StrictJsonReader value) throws IOException;
+    T read(String member, StrictJsonReader value);
   }
 
   /** Parses an object like {@link #read} and returns the values of its fields by name. */
@@ -158,13 +157,12 @@ public final class StrictJsonReader {
     return members;
   }
 
-  private void object(Collection<String> allowed, String advice, MemberHandler members)
-      throws IOException {
+  private void object(Collection<String> allowed, String advice, MemberHandler members) {
     if (parser.nextToken() != JsonToken.START_OBJECT) {
       throw ProblemException.invalid("the body must be a JSON object" + advice);
     }
     Set<String> seen = new HashSet<>();
-    while (parser.nextToken() == JsonToken.FIELD_NAME) {
+    while (parser.nextToken() == JsonToken.PROPERTY_NAME) {
       String known = QueryParameters.find(parser.currentName(), allowed);
       if (known == null) {
         throw ProblemException.invalid(
@@ -186,26 +184,26 @@ public final class StrictJsonReader {
   }
 
   /** Moves to the next token. For fields whose value is an array. */
-  public JsonToken next() throws IOException {
+  public JsonToken next() {
     return parser.nextToken();
   }
 
   /** Returns the name of the current member of a nested object. */
-  public String name() throws IOException {
+  public String name() {
     return parser.currentName();
   }
 
   /** Like {@link #text}, but the string may have half a surrogate pair. */
-  public String anyText() throws IOException {
+  public String anyText() {
     expect(JsonToken.VALUE_STRING, "a string");
     try {
-      return parser.getText();
+      return parser.getString();
     } catch (StreamConstraintsException e) {
       throw tooLarge("; a string in \"" + member + "\" has more");
     }
   }
 
-  public String text() throws IOException {
+  public String text() {
     String text = anyText();
     for (int i = 0; i < text.length(); i++) {
       if (Character.isSurrogate(text.charAt(i))) {
@@ -220,7 +218,7 @@ public final class StrictJsonReader {
   }
 
   /** Returns a message as UTF-8. Rejects one longer than {@link FrameCodec#MAX_PAYLOAD}. */
-  public byte[] payload() throws IOException {
+  public byte[] payload() {
     return limited(text().getBytes(UTF_8));
   }
 
@@ -245,11 +243,11 @@ public final class StrictJsonReader {
   }
 
   /** Returns a string, number or boolean as text in lower case, to compare it with keywords. */
-  public String keyword() throws IOException {
-    return parser.getText().strip().toLowerCase(Locale.ROOT);
+  public String keyword() {
+    return parser.getString().strip().toLowerCase(Locale.ROOT);
   }
 
-  public boolean bool() throws IOException {
+  public boolean bool() {
     return switch (keyword()) {
       case "true", "1" -> true;
       case "false", "0" -> false;
@@ -257,8 +255,8 @@ public final class StrictJsonReader {
     };
   }
 
-  public long wholeNumber(long min, long max) throws IOException {
-    Long value = Spelling.wholeNumber(parser.getText()).orElse(null);
+  public long wholeNumber(long min, long max) {
+    Long value = Spelling.wholeNumber(parser.getString()).orElse(null);
     if (value == null || value < min || value > max) {
       throw invalidValue(
           "must be a whole number from %d%s"
@@ -268,8 +266,8 @@ public final class StrictJsonReader {
   }
 
   /** Returns a number from 0 to 1, for example a probability. */
-  public double fraction() throws IOException {
-    double value = Spelling.number(parser.getText()).map(Number::doubleValue).orElse(-1.0);
+  public double fraction() {
+    double value = Spelling.number(parser.getString()).map(Number::doubleValue).orElse(-1.0);
     if (!(value >= 0 && value <= 1)) {
       throw invalidValue("must be a number from 0 to 1");
     }

@@ -2,15 +2,14 @@ package io.replog.http.response;
 
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.replog.core.AppendOutcome.Appended;
 import io.replog.core.AppendOutcome.Copy;
 import io.replog.core.WriteConcern;
 import io.replog.http.problem.Json;
-import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
 
 /** Writes the JSON response to a successful append. */
 public final class AppendedJson {
@@ -67,18 +66,18 @@ public final class AppendedJson {
         .getBytes(ISO_8859_1);
   }
 
-  private static void rest(JsonGenerator json, Appended appended) throws IOException {
+  private static void rest(JsonGenerator json, Appended appended) {
     json.writeStartObject();
-    json.writeNumberField("epoch", appended.epoch());
-    json.writeFieldName("w");
+    json.writeNumberProperty("epoch", appended.epoch());
+    json.writeName("w");
     if (appended.concern() instanceof WriteConcern.Copies copies) {
       json.writeNumber(copies.count());
     } else {
       json.writeString(appended.concern().toString());
     }
-    json.writeBooleanField("j", appended.journal());
-    json.writeBooleanField("satisfied", appended.satisfied());
-    json.writeBooleanField("committed", appended.committed());
+    json.writeBooleanProperty("j", appended.journal());
+    json.writeBooleanProperty("satisfied", appended.satisfied());
+    json.writeBooleanProperty("committed", appended.committed());
     copies(json, appended.copies());
     json.writeEndObject();
   }
@@ -88,15 +87,15 @@ public final class AppendedJson {
    * milliseconds. {@code ms} is omitted if the time is not known. {@code EntryListFormat} writes
    * this field for a single entry too.
    */
-  public static void copies(JsonGenerator json, List<Copy> copies) throws IOException {
-    json.writeArrayFieldStart("copies");
+  public static void copies(JsonGenerator json, List<Copy> copies) {
+    json.writeArrayPropertyStart("copies");
     for (Copy copy : copies) {
       json.writeStartObject();
-      json.writeStringField("node", copy.node());
-      json.writeBooleanField("stored", copy.stored());
-      json.writeBooleanField("durable", copy.durable());
+      json.writeStringProperty("node", copy.node());
+      json.writeBooleanProperty("stored", copy.stored());
+      json.writeBooleanProperty("durable", copy.durable());
       if (copy.ms() >= 0) {
-        json.writeNumberField("ms", Math.round(copy.ms() * MICROS_PER_MS) / MICROS_PER_MS);
+        json.writeNumberProperty("ms", Math.round(copy.ms() * MICROS_PER_MS) / MICROS_PER_MS);
       }
       json.writeEndObject();
     }

@@ -1,6 +1,5 @@
 package io.replog.http.stream;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.MediaType;
 import io.micronaut.http.MutableHttpResponse;
@@ -12,11 +11,11 @@ import io.replog.http.problem.Problem;
 import io.replog.http.read.ListResponses;
 import io.replog.http.stream.ReadResult.Data;
 import io.replog.http.stream.ReadResult.Refused;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * Makes the responses of polls, claims and {@code show=appends}, in which a page is a JSON object.
@@ -89,11 +88,10 @@ final class JsonPages {
     body.add("}");
   }
 
-  private static void describe(JsonGenerator json, ReadResult result, Map<String, ?> more)
-      throws IOException {
+  private static void describe(JsonGenerator json, ReadResult result, Map<String, ?> more) {
     json.writeStartObject();
-    json.writeStringField("name", result.name());
-    json.writeStringField(
+    json.writeStringProperty("name", result.name());
+    json.writeStringProperty(
         "from",
         switch (result.from()) {
           case Start.At(Offset at) -> at.equals(Offset.BEGINNING) ? "-1" : at.toString();
@@ -101,27 +99,28 @@ final class JsonPages {
         });
     switch (result) {
       case Data data -> {
-        json.writeNumberField("status", 200);
-        json.writeStringField("next", data.page().next().toString());
-        json.writeBooleanField("upToDate", data.isUpToDate());
-        json.writeBooleanField("closed", data.isClosed());
+        json.writeNumberProperty("status", 200);
+        json.writeStringProperty("next", data.page().next().toString());
+        json.writeBooleanProperty("upToDate", data.isUpToDate());
+        json.writeBooleanProperty("closed", data.isClosed());
         if (!data.row().isJson()) {
-          json.writeStringField("contentType", data.row().settings().contentType());
+          json.writeStringProperty("contentType", data.row().settings().contentType());
         }
         if (data.skipped() > 0) {
-          json.writeNumberField("skipped", data.skipped());
+          json.writeNumberProperty("skipped", data.skipped());
         }
       }
       case Refused(_, _, Problem problem) -> {
-        json.writeNumberField("status", problem.kind().status().getCode());
-        json.writeStringField("detail", problem.detail());
+        json.writeNumberProperty("status", problem.kind().status().getCode());
+        json.writeStringProperty("detail", problem.detail());
         if (problem.facts().get("resumeOffset") instanceof String resume) {
-          json.writeStringField("resumeOffset", resume);
+          json.writeStringProperty("resumeOffset", resume);
         }
       }
     }
     for (Map.Entry<String, ?> member : new TreeMap<>(more).entrySet()) {
-      json.writePOJOField(member.getKey(), member.getValue());
+      json.writeName(member.getKey());
+      Problem.writeFact(json, member.getValue());
     }
     json.writeEndObject();
   }

@@ -5,7 +5,6 @@ import io.replog.http.problem.ProblemException;
 import io.replog.http.request.StrictJsonReader;
 import io.replog.node.claim.Claim;
 import io.replog.node.claim.LeaseAction;
-import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -54,7 +53,7 @@ final class LeaseBody {
     return action;
   }
 
-  private static Object value(String member, StrictJsonReader json) throws IOException {
+  private static Object value(String member, StrictJsonReader json) {
     if (json.token().isStructStart() && !member.equals("force")) {
       throw json.invalidValue("must be " + (member.equals("pauseMs") ? "a number" : "a string"));
     }
@@ -67,7 +66,7 @@ final class LeaseBody {
     };
   }
 
-  private static Offset offset(StrictJsonReader json) throws IOException {
+  private static Offset offset(StrictJsonReader json) {
     try {
       return Offset.parse(json.keyword());
     } catch (IllegalArgumentException e) {

@@ -2,13 +2,13 @@ package io.replog.http.stream;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonToken;
 import io.replog.core.stream.StreamName;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.StrictJsonReader;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import tools.jackson.core.JsonToken;
 
 /** The body of a poll: {@code {"streams":{"NAME":"OFFSET"}}}. */
 final class PollBody {
@@ -33,7 +33,7 @@ final class PollBody {
           if (json.token() != JsonToken.START_OBJECT) {
             throw ProblemException.invalid(SHAPE);
           }
-          while (json.next() == JsonToken.FIELD_NAME) {
+          while (json.next() == JsonToken.PROPERTY_NAME) {
             String name = name(json.name());
             json.next();
             Start start = Start.parse("the offset of \"" + name + '"', json.keyword());

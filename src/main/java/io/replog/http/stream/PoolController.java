@@ -2,7 +2,6 @@ package io.replog.http.stream;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.MediaType;
@@ -28,13 +27,13 @@ import io.replog.node.claim.PoolView;
 import io.replog.node.claim.PoolView.Behind;
 import io.replog.node.claim.PoolView.Totals;
 import io.replog.trust.Caller;
-import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
 
 /** Serves {@code GET /v1/pools} and {@code /v1/pools/READER}. */
 @Controller
@@ -122,10 +121,9 @@ final class PoolController {
         .toList();
   }
 
-  private static void writeList(JsonGenerator json, PoolView.Listing listing, Caller caller)
-      throws IOException {
+  private static void writeList(JsonGenerator json, PoolView.Listing listing, Caller caller) {
     json.writeStartObject();
-    json.writeArrayFieldStart("pools");
+    json.writeArrayPropertyStart("pools");
     for (Totals pool : listing.pools()) {
       if (caller.reaches(pool.prefix())) {
         json.writeStartObject();
@@ -134,13 +132,13 @@ final class PoolController {
       }
     }
     json.writeEndArray();
-    json.writeArrayFieldStart("unclaimed");
+    json.writeArrayPropertyStart("unclaimed");
     for (PoolView.Unclaimed work : listing.unclaimed()) {
       if (caller.reaches(work.prefix())) {
         json.writeStartObject();
-        json.writeStringField("reader", work.reader());
-        json.writeStringField("prefix", work.prefix());
-        json.writeNumberField("streams", work.streams());
+        json.writeStringProperty("reader", work.reader());
+        json.writeStringProperty("prefix", work.prefix());
+        json.writeNumberProperty("streams", work.streams());
         json.writeEndObject();
       }
     }
@@ -149,11 +147,10 @@ final class PoolController {
   }
 
   private static void writeView(
-      JsonGenerator json, PoolView.Details pool, Map<String, Remainder> remainders)
-      throws IOException {
+      JsonGenerator json, PoolView.Details pool, Map<String, Remainder> remainders) {
     json.writeStartObject();
     writeTotals(json, pool.totals());
-    json.writeArrayFieldStart("behind");
+    json.writeArrayPropertyStart("behind");
     for (Behind stream : pool.behind()) {
       writeStream(json, stream, remainders.get(stream.row().name()));
     }
@@ -161,35 +158,34 @@ final class PoolController {
     json.writeEndObject();
   }
 
-  private static void writeTotals(JsonGenerator json, Totals pool) throws IOException {
-    json.writeStringField("reader", pool.reader());
-    json.writeStringField("prefix", pool.prefix());
-    json.writeNumberField("streams", pool.streams());
-    json.writeNumberField("appends", pool.appends());
-    json.writeNumberField("running", pool.running());
-    json.writeNumberField("failing", pool.failing());
-    json.writeNumberField("idleWorkers", pool.idleWorkers());
-    json.writeNumberField("oldestWaitMs", pool.oldestWaitMillis());
+  private static void writeTotals(JsonGenerator json, Totals pool) {
+    json.writeStringProperty("reader", pool.reader());
+    json.writeStringProperty("prefix", pool.prefix());
+    json.writeNumberProperty("streams", pool.streams());
+    json.writeNumberProperty("appends", pool.appends());
+    json.writeNumberProperty("running", pool.running());
+    json.writeNumberProperty("failing", pool.failing());
+    json.writeNumberProperty("idleWorkers", pool.idleWorkers());
+    json.writeNumberProperty("oldestWaitMs", pool.oldestWaitMillis());
   }
 
-  private static void writeStream(JsonGenerator json, Behind stream, @Nullable Remainder left)
-      throws IOException {
+  private static void writeStream(JsonGenerator json, Behind stream, @Nullable Remainder left) {
     boolean isAtBeginning = stream.from().equals(Offset.BEGINNING);
     boolean isPassed = left != null && !isAtBeginning && stream.from().n() < left.skipped();
     PoolView.State state = isPassed ? PoolView.State.GONE : stream.state();
     json.writeStartObject();
-    json.writeStringField("name", stream.row().name());
-    json.writeStringField("from", isAtBeginning ? "-1" : stream.from().toString());
-    json.writeNumberField("lag", stream.lag());
-    json.writeStringField("state", state.name().toLowerCase(Locale.ROOT));
-    json.writeNumberField("attempt", stream.attempt());
+    json.writeStringProperty("name", stream.row().name());
+    json.writeStringProperty("from", isAtBeginning ? "-1" : stream.from().toString());
+    json.writeNumberProperty("lag", stream.lag());
+    json.writeStringProperty("state", state.name().toLowerCase(Locale.ROOT));
+    json.writeNumberProperty("attempt", stream.attempt());
     if (stream.error() != null) {
-      json.writeStringField("error", stream.error());
-      json.writeBooleanField("failedAlone", stream.failedAlone());
+      json.writeStringProperty("error", stream.error());
+      json.writeBooleanProperty("failedAlone", stream.failedAlone());
     }
-    json.writeNumberField("sinceMs", stream.sinceMillis());
+    json.writeNumberProperty("sinceMs", stream.sinceMillis());
     if (stream.retryInMillis() != null) {
-      json.writeNumberField("retryInMs", stream.retryInMillis());
+      json.writeNumberProperty("retryInMs", stream.retryInMillis());
     }
     json.writeEndObject();
   }

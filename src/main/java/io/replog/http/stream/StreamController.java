@@ -9,7 +9,6 @@ import io.micronaut.http.annotation.Produces;
 import io.micronaut.http.netty.NettyHttpHeaders;
 import io.netty.handler.codec.http.DefaultHttpRequest;
 import io.netty.handler.codec.http.HttpMethod;
-import io.replog.http.connection.Exchange;
 import io.replog.http.response.ClientConnection;
 import java.net.URI;
 import java.util.Objects;
@@ -36,7 +35,7 @@ final class StreamController {
             ((NettyHttpHeaders) request.getHeaders()).getNettyHeaders());
     var response = reads.serve(head, ClientConnection.of(request));
     return head.method().equals(HttpMethod.HEAD)
-        ? response.thenApply(given -> given.body(null).header("Content-Length", Exchange.NO_LENGTH))
+        ? response.thenApply(given -> given.body(null))
         : response;
   }
 }

@@ -2,19 +2,18 @@ package io.replog.http.stream;
 
 import static java.util.Objects.requireNonNull;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamSettings;
 import io.replog.core.stream.StreamSummary;
 import io.replog.http.problem.Json;
-import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * One page of {@code GET /v1/streams}. It has as many rows as its limit and 1 MiB allow. It omits
@@ -70,7 +69,7 @@ final class StreamList {
     return Json.bytes(
         json -> {
           json.writeStartObject();
-          json.writeArrayFieldStart("streams");
+          json.writeArrayPropertyStart("streams");
           for (Listed stream : kept) {
             write(
                 json,
@@ -79,19 +78,18 @@ final class StreamList {
                 remainders.getOrDefault(stream.row().name(), Remainder.atMost(stream.row())));
           }
           json.writeEndArray();
-          json.writeStringField("next", next);
+          json.writeStringProperty("next", next);
           json.writeEndObject();
         });
   }
 
   private void write(
-      JsonGenerator json, StreamRow row, List<StreamRow.Reader> readers, Remainder left)
-      throws IOException {
+      JsonGenerator json, StreamRow row, List<StreamRow.Reader> readers, Remainder left) {
     json.writeStartObject();
     writeFields(json, StreamSummary.of(row));
     if (left.skipped() > 0) {
-      json.writeNumberField("skipped", left.skipped());
-      json.writeNumberField("remainingBytes", left.bytes());
+      json.writeNumberProperty("skipped", left.skipped());
+      json.writeNumberProperty("remainingBytes", left.bytes());
     }
     if (showsReaders) {
       writeReaders(json, row, readers, left);
@@ -100,23 +98,23 @@ final class StreamList {
   }
 
   /** Writes the members that a list and a watch have in common. */
-  static void writeFields(JsonGenerator json, StreamSummary stream) throws IOException {
+  static void writeFields(JsonGenerator json, StreamSummary stream) {
     StreamSettings settings = stream.settings();
-    json.writeStringField("name", stream.name());
-    json.writeStringField("contentType", settings.contentType());
-    json.writeNumberField("appends", stream.end().n());
-    json.writeNumberField("bytes", stream.bytes());
-    json.writeStringField("offset", stream.end().toString());
-    json.writeBooleanField("closed", stream.closed());
+    json.writeStringProperty("name", stream.name());
+    json.writeStringProperty("contentType", settings.contentType());
+    json.writeNumberProperty("appends", stream.end().n());
+    json.writeNumberProperty("bytes", stream.bytes());
+    json.writeStringProperty("offset", stream.end().toString());
+    json.writeBooleanProperty("closed", stream.closed());
     if (settings.ttlSeconds() != null) {
-      json.writeNumberField("ttlSeconds", settings.ttlSeconds());
+      json.writeNumberProperty("ttlSeconds", settings.ttlSeconds());
     }
     if (settings.expiresAtMillis() != null) {
-      json.writeStringField(
+      json.writeStringProperty(
           "expiresAt", Instant.ofEpochMilli(settings.expiresAtMillis()).toString());
     }
     if (settings.trimmedWithLog()) {
-      json.writeStringField("retention", "log");
+      json.writeStringProperty("retention", "log");
     }
     writeCap(json, "maxAppends", settings.caps().appends());
     writeCap(json, "maxBytes", settings.caps().bytes());
@@ -124,27 +122,26 @@ final class StreamList {
   }
 
   private static void writeReaders(
-      JsonGenerator json, StreamRow row, List<StreamRow.Reader> readers, Remainder left)
-      throws IOException {
-    json.writeArrayFieldStart("readers");
+      JsonGenerator json, StreamRow row, List<StreamRow.Reader> readers, Remainder left) {
+    json.writeArrayPropertyStart("readers");
     for (StreamRow.Reader reader : readers) {
       Offset offset = requireNonNull(reader.offset());
       json.writeStartObject();
-      json.writeStringField("name", reader.name());
-      json.writeStringField("offset", offset.toString());
-      json.writeNumberField(
+      json.writeStringProperty("name", reader.name());
+      json.writeStringProperty("offset", offset.toString());
+      json.writeNumberProperty(
           "lag", row.end().n() - Math.max(offset.n(), row.forgets() ? left.skipped() : 0));
       if (offset.n() < left.skipped() && !offset.equals(Offset.BEGINNING)) {
-        json.writeBooleanField("behindRetention", true);
+        json.writeBooleanProperty("behindRetention", true);
       }
       json.writeEndObject();
     }
     json.writeEndArray();
   }
 
-  private static void writeCap(JsonGenerator json, String name, long cap) throws IOException {
+  private static void writeCap(JsonGenerator json, String name, long cap) {
     if (cap > 0) {
-      json.writeNumberField(name, cap);
+      json.writeNumberProperty(name, cap);
     }
   }
 }

@@ -2,7 +2,6 @@ package io.replog.http.stream;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.replog.core.stream.StreamSummary;
 import io.replog.http.problem.Json;
 import io.replog.http.response.ChunkPublisher;
@@ -16,13 +15,13 @@ import io.replog.node.read.View;
 import io.replog.node.read.WatchEvent;
 import io.replog.trust.Scope;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * Sends a {@link PrefixWatch} as server-sent events. The response ends with the watch, when a
@@ -98,14 +97,14 @@ final class WatchEvents implements ChunkSource {
   }
 
   /** An {@code EventSource} drops an event without data, so each event has an object. */
-  private static void write(JsonGenerator json, WatchEvent event) throws IOException {
+  private static void write(JsonGenerator json, WatchEvent event) {
     json.writeStartObject();
     switch (event) {
       case WatchEvent.Present(StreamSummary stream) -> {
         StreamList.writeFields(json, stream);
-        json.writeStringField("id", HexFormat.of().toHexDigits(stream.id()));
+        json.writeStringProperty("id", HexFormat.of().toHexDigits(stream.id()));
       }
-      case WatchEvent.Deleted(String name) -> json.writeStringField("name", name);
+      case WatchEvent.Deleted(String name) -> json.writeStringProperty("name", name);
       case WatchEvent.Synced() -> {}
     }
     json.writeEndObject();

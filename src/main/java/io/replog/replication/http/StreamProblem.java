@@ -1,13 +1,14 @@
 package io.replog.replication.http;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import io.replog.json.JsonFactories;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
-import java.io.UncheckedIOException;
 import java.util.Map;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
 
 /** Writes and reads the problem document (RFC 9457) of a rejected stream. */
 final class StreamProblem {
@@ -24,18 +25,17 @@ final class StreamProblem {
   static byte[] write(
       String name, String title, int status, String detail, Map<String, String> facts) {
     ByteArrayOutputStream out = new ByteArrayOutputStream(256);
-    try (JsonGenerator json = JsonFactories.REMOTE.createGenerator(out)) {
+    try (JsonGenerator json =
+        JsonFactories.REMOTE.createGenerator(ObjectWriteContext.empty(), out)) {
       json.writeStartObject();
-      json.writeStringField("type", "urn:replog:problem:" + name);
-      json.writeStringField("title", title);
-      json.writeNumberField("status", status);
-      json.writeStringField("detail", detail);
+      json.writeStringProperty("type", "urn:replog:problem:" + name);
+      json.writeStringProperty("title", title);
+      json.writeNumberProperty("status", status);
+      json.writeStringProperty("detail", detail);
       for (Map.Entry<String, String> fact : facts.entrySet()) {
-        json.writeStringField(fact.getKey(), fact.getValue());
+        json.writeStringProperty(fact.getKey(), fact.getValue());
       }
       json.writeEndObject();
-    } catch (IOException e) {
-      throw new UncheckedIOException(e);
     }
     return out.toByteArray();
   }
@@ -47,19 +47,19 @@ final class StreamProblem {
   static String describe(byte[] body) {
     String title = "";
     String detail = "";
-    try (JsonParser json = JsonFactories.REMOTE.createParser(body)) {
+    try (JsonParser json = JsonFactories.REMOTE.createParser(ObjectReadContext.empty(), body)) {
       if (json.nextToken() == JsonToken.START_OBJECT) {
-        while (json.nextToken() == JsonToken.FIELD_NAME) {
+        while (json.nextToken() == JsonToken.PROPERTY_NAME) {
           String name = json.currentName();
           if (json.nextToken() == JsonToken.VALUE_STRING) {
-            title = name.equals("title") ? json.getText() : title;
-            detail = name.equals("detail") ? json.getText() : detail;
+            title = name.equals("title") ? json.getString() : title;
+            detail = name.equals("detail") ? json.getString() : detail;
           } else {
             json.skipChildren();
           }
         }
       }
-    } catch (IOException noJson) {
+    } catch (JacksonException noJson) {
       // return what was parsed before the error
     }
     return detail.isEmpty() || title.isEmpty() ? title + detail : title + ": " + detail;

@@ -1,9 +1,5 @@
 package io.replog.storage.log;
 
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonProcessingException;
-import com.fasterxml.jackson.core.JsonToken;
 import io.replog.config.Spelling;
 import io.replog.core.Entry;
 import io.replog.core.Hash;
@@ -20,6 +16,12 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
 
 /**
  * One entry as a line of JSON: {@code sequence, epoch, timestamp, message, key, hash}. {@link
@@ -86,23 +88,24 @@ public record EntryJsonLine(Entry entry, @Nullable Hash previousHash) {
     boolean isAscii = message.length() == payload.length && message.indexOf('\ufffd') < 0;
     boolean isFinal = isAscii && entry.key() == null;
     ByteArrayOutputStream line = isFinal ? out : new ByteArrayOutputStream(payload.length + 256);
-    try (JsonGenerator json = JsonFactories.LOCAL.createGenerator(line)) {
+    try (JsonGenerator json =
+        JsonFactories.LOCAL.createGenerator(ObjectWriteContext.empty(), line)) {
       json.writeStartObject();
-      json.writeNumberField("sequence", entry.sequence());
-      json.writeNumberField("epoch", entry.epoch());
-      json.writeNumberField("timestamp", entry.timestamp());
-      json.writeFieldName("message");
+      json.writeNumberProperty("sequence", entry.sequence());
+      json.writeNumberProperty("epoch", entry.epoch());
+      json.writeNumberProperty("timestamp", entry.timestamp());
+      json.writeName("message");
       if (isAscii) {
         json.writeUTF8String(payload, 0, payload.length);
       } else {
         json.writeString(message);
       }
       if (entry.key() != null) {
-        json.writeStringField("key", entry.key());
+        json.writeStringProperty("key", entry.key());
       }
-      json.writeStringField("hash", entry.hash().toString());
+      json.writeStringProperty("hash", entry.hash().toString());
       if (previousHash != null) {
-        json.writeStringField("previousHash", previousHash.toString());
+        json.writeStringProperty("previousHash", previousHash.toString());
       }
       json.writeEndObject();
     }
@@ -120,18 +123,18 @@ public record EntryJsonLine(Entry entry, @Nullable Hash previousHash) {
    */
   public static EntryJsonLine parse(byte[] line) throws IOException {
     Parsed parsed = new Parsed();
-    try (JsonParser json = JsonFactories.LOCAL.createParser(line)) {
+    try (JsonParser json = JsonFactories.LOCAL.createParser(ObjectReadContext.empty(), line)) {
       if (json.nextToken() != JsonToken.START_OBJECT) {
         throw new IOException("not a JSON object");
       }
-      while (json.nextToken() == JsonToken.FIELD_NAME) {
+      while (json.nextToken() == JsonToken.PROPERTY_NAME) {
         String name = json.currentName();
         parsed.read(name, json);
       }
       if (json.nextToken() != null) {
         throw new IOException("unexpected text after the JSON object");
       }
-    } catch (JsonProcessingException e) {
+    } catch (JacksonException e) {
       // the rest of the parser's message names its classes and features
       throw new IOException("not valid JSON: " + e.getOriginalMessage().split(": ", 2)[0], e);
     } catch (IllegalArgumentException e) {
@@ -171,10 +174,10 @@ public record EntryJsonLine(Entry entry, @Nullable Hash previousHash) {
     }
 
     private static long number(String name, JsonParser json) throws IOException {
-      if (json.hasToken(JsonToken.VALUE_NUMBER_INT) && json.getTextLength() <= 18) {
+      if (json.hasToken(JsonToken.VALUE_NUMBER_INT) && json.getStringLength() <= 18) {
         return json.getLongValue();
       }
-      return Spelling.wholeNumber(json.getText())
+      return Spelling.wholeNumber(json.getString())
           .orElseThrow(() -> new IOException(name + " is not an integer"));
     }
 
@@ -183,7 +186,7 @@ public record EntryJsonLine(Entry entry, @Nullable Hash previousHash) {
       if (token != JsonToken.VALUE_STRING) {
         throw new IOException(name + " is not a string");
       }
-      return json.getText();
+      return json.getString();
     }
 
     EntryJsonLine line() throws IOException {

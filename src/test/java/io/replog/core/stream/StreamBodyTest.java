@@ -4,9 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -16,6 +13,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.json.JsonFactory;
 
 class StreamBodyTest {
   private static final JsonFactory JACKSON = new JsonFactory();
@@ -194,13 +195,13 @@ class StreamBodyTest {
   }
 
   private static boolean isJsonForJackson(String text) {
-    try (JsonParser parser = JACKSON.createParser(text)) {
+    try (JsonParser parser = JACKSON.createParser(ObjectReadContext.empty(), text)) {
       if (parser.nextToken() == null) {
         return false;
       }
       parser.skipChildren().finishToken();
       return parser.nextToken() == null;
-    } catch (IOException invalid) {
+    } catch (JacksonException invalid) {
       return false;
     }
   }

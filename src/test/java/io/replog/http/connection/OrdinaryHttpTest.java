@@ -32,7 +32,11 @@ class OrdinaryHttpTest {
   private static final Api api =
       Api.named(
           new AllowedHosts(
-              true, List.of(), List.of("127.0.0.1"), URI.create("http://127.0.0.1"), List.of(APP)));
+              true,
+              List.of("log.example"),
+              List.of("127.0.0.1"),
+              URI.create("http://127.0.0.1"),
+              List.of(APP)));
 
   @BeforeAll
   static void fill() {
@@ -149,6 +153,12 @@ class OrdinaryHttpTest {
   }
 
   @Test
+  void aNodeOnLoopbackAnswersToAConfiguredHostName() throws Exception {
+    String request = "GET /health/liveness HTTP/1.0\r\nHost: log.example\r\n\r\n";
+    assertThat(api.raw(request.getBytes(UTF_8))).contains(" 200 ");
+  }
+
+  @Test
   void aPageOfAnAllowedOriginMayReadEveryResponse() {
     String[] page = {"Origin", APP, "Sec-Fetch-Site", "cross-site", "Sec-Fetch-Dest", "empty"};
     List<Answer> answers =
@@ -157,9 +167,10 @@ class OrdinaryHttpTest {
             api.post("/messages", "{\"message\":\"a\"}", page),
             api.post("/messages", "{", page),
             api.get("/messages", page),
+            api.get("/health/liveness", page),
             api.get("/nothing", page));
 
-    assertThat(answers).extracting(Answer::status).containsExactly(204, 201, 400, 200, 404);
+    assertThat(answers).extracting(Answer::status).containsExactly(204, 201, 400, 200, 200, 404);
     assertThat(answers)
         .allSatisfy(
             answer -> {

@@ -2,8 +2,6 @@ package io.replog.http.harness;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonParser;
 import io.micronaut.context.ApplicationContext;
 import io.micronaut.http.server.netty.NettyServerCustomizer;
 import io.micronaut.inject.qualifiers.Qualifiers;
@@ -44,6 +42,10 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.json.JsonFactory;
 
 /**
  * A real HTTP server with a {@link FakeNode}, whose log is in a temporary directory, and a simple
@@ -248,13 +250,13 @@ public final class Api implements AutoCloseable {
   /** Parses one object with nothing after it. */
   @SuppressWarnings("unchecked")
   public static Map<String, Object> json(String text) {
-    try (JsonParser parser = new JsonFactory().createParser(text)) {
+    try (JsonParser parser = new JsonFactory().createParser(ObjectReadContext.empty(), text)) {
       parser.nextToken();
       Object value = JsonNodeTreeCodec.getInstance().readTree(parser).getValue();
       if (parser.nextToken() == null) {
         return (Map<String, Object>) value;
       }
-    } catch (IOException e) {
+    } catch (IOException | JacksonException e) {
       throw new AssertionError("not JSON: " + text, e);
     }
     throw new AssertionError("more than one JSON value: " + text);

@@ -160,26 +160,28 @@ class FrameworkErrorsTest {
     assertThat(head.type()).isEqualTo(get.type());
   }
 
-  /**
-   * The framework closes the connection after a HEAD request, so the client would get no response
-   * to these appends.
-   */
-  @Test
-  void requestsAfterAHeadRequestAreNotExecuted() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"/messages", "/cluster/events", "/pages/swagger-ui-bundle.js"})
+  void requestsAfterAHeadRequestAreAnswered(String path) throws Exception {
     int begun = api.node.appends.size();
     String body = "{\"message\":\"m\",\"w\":1}";
     String append =
         "POST /messages HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
             + "Content-Length: %d\r\n\r\n%s".formatted(body.length(), body);
+    String last = append.replace("Host:", "Connection: close\r\nHost:");
 
     String answers =
         api.raw(
-            ("HEAD /messages HTTP/1.1\r\nHost: localhost\r\n\r\n" + append.repeat(3))
+            ("HEAD " + path + " HTTP/1.1\r\nHost: localhost\r\n\r\n" + append.repeat(2) + last)
                 .getBytes(UTF_8));
 
-    assertThat(answers).startsWith("HTTP/1.1 200 ").containsIgnoringCase("connection: close");
-    assertThat(answers).endsWith("\r\n\r\n").containsOnlyOnce("HTTP/1.1");
-    assertThat(api.node.appends).hasSize(begun);
+    String[] parts = answers.split("HTTP/1.1 201 ");
+    assertThat(parts).hasSize(4);
+    assertThat(parts[0])
+        .startsWith("HTTP/1.1 200 ")
+        .endsWith("\r\n\r\n")
+        .containsOnlyOnce("\r\n\r\n");
+    assertThat(api.node.appends).hasSize(begun + 3);
   }
 
   @Test

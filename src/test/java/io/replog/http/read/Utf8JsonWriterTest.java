@@ -3,7 +3,6 @@ package io.replog.http.read;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.core.JsonGenerator;
 import io.replog.core.Cursor;
 import io.replog.core.Entry;
 import io.replog.core.EntryCursor;
@@ -13,12 +12,12 @@ import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.http.problem.Json;
 import java.io.ByteArrayOutputStream;
-import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import tools.jackson.core.JsonGenerator;
 
 /** Tests that the writer produces the same bytes as Jackson. */
 class Utf8JsonWriterTest {
@@ -114,17 +113,17 @@ class Utf8JsonWriterTest {
     }
   }
 
-  private static void members(JsonGenerator json, Entry entry) throws IOException {
-    json.writeNumberField("sequence", entry.sequence());
-    json.writeNumberField("epoch", entry.epoch());
-    json.writeNumberField("timestamp", entry.timestamp());
+  private static void members(JsonGenerator json, Entry entry) {
+    json.writeNumberProperty("sequence", entry.sequence());
+    json.writeNumberProperty("epoch", entry.epoch());
+    json.writeNumberProperty("timestamp", entry.timestamp());
     if (entry.key() != null) {
-      json.writeStringField("key", entry.key());
+      json.writeStringProperty("key", entry.key());
     }
-    json.writeFieldName("message");
+    json.writeName("message");
     json.writeUTF8String(entry.payload(), 0, entry.payload().length);
-    json.writeStringField("hash", entry.hash().toString());
-    json.writeStringField("cursor", Cursor.of(entry.sequence(), entry.hash()).toString());
+    json.writeStringProperty("hash", entry.hash().toString());
+    json.writeStringProperty("cursor", Cursor.of(entry.sequence(), entry.hash()).toString());
   }
 
   @Test

@@ -1,8 +1,5 @@
 package io.replog.it.harness;
 
-import com.fasterxml.jackson.core.JsonFactory;
-import com.fasterxml.jackson.core.JsonGenerator;
-import com.fasterxml.jackson.core.JsonParser;
 import io.micronaut.jackson.core.tree.JsonNodeTreeCodec;
 import io.micronaut.json.tree.JsonNode;
 import java.io.IOException;
@@ -11,16 +8,22 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import tools.jackson.core.JacksonException;
+import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.ObjectReadContext;
+import tools.jackson.core.ObjectWriteContext;
+import tools.jackson.core.json.JsonFactory;
 
 /** A received JSON value. A missing member fails the test with the whole text. */
 public record Json(JsonNode node) {
   private static final JsonFactory FACTORY = new JsonFactory();
 
   public static Json parse(String text) {
-    try (JsonParser parser = FACTORY.createParser(text)) {
+    try (JsonParser parser = FACTORY.createParser(ObjectReadContext.empty(), text)) {
       parser.nextToken();
       return new Json(JsonNodeTreeCodec.getInstance().readTree(parser));
-    } catch (IOException e) {
+    } catch (IOException | JacksonException e) {
       throw new AssertionError("not JSON: " + abbreviated(text), e);
     }
   }
@@ -28,7 +31,7 @@ public record Json(JsonNode node) {
   /** Writes an object whose members are texts, numbers, booleans, lists or maps. */
   public static String object(Map<String, ?> members) {
     StringWriter text = new StringWriter();
-    try (JsonGenerator out = FACTORY.createGenerator(text)) {
+    try (JsonGenerator out = FACTORY.createGenerator(ObjectWriteContext.empty(), text)) {
       JsonNodeTreeCodec.getInstance().writeTree(out, JsonNode.from(members));
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -37,7 +40,7 @@ public record Json(JsonNode node) {
   }
 
   public static JsonParser parser(java.io.InputStream in) throws IOException {
-    return FACTORY.createParser(in);
+    return FACTORY.createParser(ObjectReadContext.empty(), in);
   }
 
   public Json at(String... path) {

@@ -2,8 +2,6 @@ package io.replog.it.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.fasterxml.jackson.core.JsonParser;
-import com.fasterxml.jackson.core.JsonToken;
 import io.replog.it.harness.Answer;
 import io.replog.it.harness.Append;
 import io.replog.it.harness.Json;
@@ -26,6 +24,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import tools.jackson.core.JsonParser;
+import tools.jackson.core.JsonToken;
 
 /**
  * A log that is larger than the heap of 128 MiB, so that no node can hold it in memory.
@@ -177,8 +177,8 @@ class MillionMessagesIT {
       }
       while (json.nextToken() != JsonToken.END_ARRAY) {
         count++;
-        if (!json.getText().startsWith("message " + count + " ")) {
-          throw new AssertionError("message " + count + " is " + json.getText().substring(0, 30));
+        if (!json.getString().startsWith("message " + count + " ")) {
+          throw new AssertionError("message " + count + " is " + json.getString().substring(0, 30));
         }
       }
       while (json.nextToken() != null) {

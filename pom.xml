@@ -670,6 +670,7 @@
         <version>3.16.0</version>
         <configuration>
           <fork>true</fork>
+          <executable>${java.home}/bin/javac</executable>
           <parameters>true</parameters>
           <showWarnings>true</showWarnings>
           <annotationProcessorPathsUseDepMgmt>true</annotationProcessorPathsUseDepMgmt>

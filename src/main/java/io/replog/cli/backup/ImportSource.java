@@ -103,7 +103,7 @@ final class ImportSource {
       }
       frame.add(entry);
     } while (isInsideFrame());
-    return frame;
+    return List.copyOf(frame);
   }
 
   /** Returns whether the last entry that was read leaves a stream frame incomplete. */

@@ -52,7 +52,7 @@ public record EpochClockFile(Disk disk) {
     while (in.remaining() >= ROW_BYTES) {
       clocks.add(new EpochClock(in.getLong(), in.getLong(), in.getLong()));
     }
-    return clocks;
+    return List.copyOf(clocks);
   }
 
   /** Replaces the file. A crash or a failure leaves the old one. */

@@ -115,7 +115,7 @@ final class PeerHandshake {
     while (list.hasRemaining()) {
       chain.add(readVector(list));
     }
-    return chain;
+    return List.copyOf(chain);
   }
 
   private boolean acceptRecord(int type, ByteBuffer body) {

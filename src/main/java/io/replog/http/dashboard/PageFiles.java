@@ -1,5 +1,7 @@
 package io.replog.http.dashboard;
 
+import static java.util.Objects.requireNonNull;
+
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
@@ -115,7 +117,8 @@ final class PageFiles {
             : responses.ofCached(
                 HttpResponse.ok()
                     .contentType(
-                        MediaType.of(TYPES.get(name.substring(name.lastIndexOf('.') + 1)))),
+                        MediaType.of(
+                            requireNonNull(TYPES.get(name.substring(name.lastIndexOf('.') + 1))))),
                 file.bytes(),
                 ClientConnection.of(request));
     return response

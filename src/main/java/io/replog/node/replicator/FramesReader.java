@@ -24,6 +24,7 @@ final class FramesReader {
   private static final int MIN_SHARED_BYTES = 256 << 10;
 
   /** The long frames that still wait in a send queue, each with the hash of its last entry. */
+  @SuppressWarnings("UndefinedEquals") // an entry must live as long as its very array
   private static final Map<byte[], Hash> LONG_FRAMES = new WeakHashMap<>();
 
   private final LocalLog localLog;

@@ -2,6 +2,7 @@ package io.replog.replication.http;
 
 import static io.micronaut.http.HttpStatus.MISDIRECTED_REQUEST;
 import static io.micronaut.http.HttpStatus.UNSUPPORTED_MEDIA_TYPE;
+import static java.util.Objects.requireNonNull;
 
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpResponse;
@@ -97,7 +98,7 @@ public final class ReplicationEndpoint implements AutoCloseable {
           UNSUPPORTED_MEDIA_TYPE,
           "unsupported-media-type",
           "Unsupported version of replog",
-          oldPeers.refuse(request.getRemoteAddress().getAddress().getHostAddress()),
+          oldPeers.refuse(requireNonNull(request.getRemoteAddress()).getAddress().getHostAddress()),
           Map.of());
     }
     links.add(link);

@@ -196,7 +196,11 @@ abstract sealed class HttpLink implements PeerLink permits ClientLink, ServerLin
     onEnd();
     Channel now = channel;
     if (now != null) {
-      var _ = now.close();
+      // Micronaut joins short pieces of a response in a task of its own, and flushes still later.
+      run(
+          () -> {
+            var _ = now.flush().close();
+          });
     }
     endedBecause = why;
     PeerLinkHandler notified = handler;

@@ -285,6 +285,23 @@ class HttpStreamTest {
   }
 
   @Test
+  void theServersLastMessagesArriveBeforeItCloses() {
+    RecordingHandler opener = new RecordingHandler();
+    RecordingHandler accepter = new RecordingHandler();
+    accepter.reacting(
+        (link, message) -> {
+          link.send(message);
+          link.send(message);
+          link.close();
+        });
+    transport.open(server.listen(accepter::accept), opener::opened, opener);
+    until(opener::isOpen);
+    opener.link().send(RandomMessages.numbered(1));
+    until(() -> !opener.isOpen());
+    assertThat(opener.count()).isEqualTo(2);
+  }
+
+  @Test
   void aStoppingServerClosesItsStreams() {
     RecordingHandler opener = new RecordingHandler();
     RecordingHandler accepter = new RecordingHandler();

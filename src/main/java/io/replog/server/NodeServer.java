@@ -5,6 +5,7 @@ import io.micronaut.runtime.server.EmbeddedServer;
 import io.replog.config.InvalidSettingException;
 import io.replog.config.NodeKind;
 import io.replog.config.NodeSettings;
+import io.replog.config.PortProbe;
 import io.replog.config.Release;
 import io.replog.config.Settings;
 import io.replog.core.NodeRole;
@@ -39,8 +40,6 @@ import io.replog.storage.log.LogOptions;
 import io.replog.storage.recovery.OldSegments;
 import io.replog.trust.BadTrustFileException;
 import java.io.IOException;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -126,7 +125,8 @@ public final class NodeServer {
 
   private int run() {
     try {
-      checkPort();
+      // This check precedes the formatting of the data directory, so the user sees only its error.
+      PortProbe.check(settings.host(), settings.port());
       trust.requirePrivateFiles(settings);
     } catch (IOException | BadTrustFileException e) {
       System.err.println(e instanceof IOException ? cannotListen(e) : e.getMessage());
@@ -236,16 +236,6 @@ public final class NodeServer {
     await();
     masterSubscription.close();
     return 0;
-  }
-
-  /**
-   * Fails if the port is in use, before the data directory is formatted, so that the user sees only
-   * this error.
-   */
-  private void checkPort() throws IOException {
-    try (ServerSocket probe = new ServerSocket()) {
-      probe.bind(new InetSocketAddress(settings.host(), settings.port()));
-    }
   }
 
   private String cannotListen(Exception e) {

@@ -5,10 +5,8 @@ import io.replog.config.ClusterSettings;
 import io.replog.config.CompactionMode;
 import io.replog.config.HostNames;
 import io.replog.config.NodeKind;
+import io.replog.config.PortProbe;
 import java.io.IOException;
-import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -100,8 +98,8 @@ public record NodePlan(
 
   /** Returns why a node could not listen on this port; empty if it can. Port 0 checks the host. */
   public static Optional<String> listenError(String host, int port) {
-    try (ServerSocket probe = new ServerSocket()) {
-      probe.bind(new InetSocketAddress(InetAddress.getByName(host), port));
+    try {
+      PortProbe.check(host, port);
       return Optional.empty();
     } catch (IOException e) {
       return Optional.of(String.valueOf(e.getMessage()));

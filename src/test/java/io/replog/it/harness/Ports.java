@@ -1,9 +1,8 @@
 package io.replog.it.harness;
 
+import io.replog.config.PortProbe;
 import java.io.IOException;
 import java.net.InetAddress;
-import java.net.InetSocketAddress;
-import java.net.ServerSocket;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
@@ -54,8 +53,8 @@ public final class Ports {
 
   private static boolean areFree(int first, int count) {
     for (int port = first; port < first + count; port++) {
-      try (ServerSocket probe = new ServerSocket()) {
-        probe.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), port));
+      try {
+        PortProbe.check(InetAddress.getLoopbackAddress().getHostAddress(), port);
       } catch (IOException taken) {
         return false;
       }

@@ -1,9 +1,9 @@
 package io.replog.it.harness;
 
 import java.io.UncheckedIOException;
-import java.net.ConnectException;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.net.SocketException;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import org.awaitility.Awaitility;
@@ -52,8 +52,8 @@ public final class Wait {
         () -> {
           try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             return socket.isConnected();
-          } catch (ConnectException e) {
-            return false;
+          } catch (SocketException refusedOrReset) {
+            return false; // a node of 0.11.0 resets connections while it probes its port
           }
         });
   }

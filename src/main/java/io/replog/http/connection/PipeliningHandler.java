@@ -241,6 +241,7 @@ public final class PipeliningHandler extends ChannelDuplexHandler {
   public void close(ChannelHandlerContext from, ChannelPromise promise) {
     from.channel().closeFuture().addListener(_ -> promise.trySuccess());
     isClosing = true;
+    from.flush(); // the framework flushes in a task of its own, which its stop can overtake
     if (unanswered.isEmpty()
         ? !isFinished || isStopping(from.channel())
         : unanswered.peek() instanceof FrameworkExchange) {

@@ -130,6 +130,17 @@ class PipeliningHandlerTest {
   }
 
   @Test
+  void aCloseSendsTheResponseThatTheFrameworkHasNotFlushed() {
+    ask(HttpMethod.GET, "1");
+    var response = new DefaultFullHttpResponse(HttpVersion.HTTP_1_1, HttpResponseStatus.OK);
+    var _ = channel.write(response);
+
+    var _ = channel.close();
+
+    assertThat(channel.outboundMessages()).containsExactly(response);
+  }
+
+  @Test
   void aReadRunsAlone() {
     ask(HttpMethod.POST, "1");
     ask(HttpMethod.GET, "2", "3");

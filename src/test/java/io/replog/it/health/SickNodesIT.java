@@ -168,7 +168,8 @@ class SickNodesIT {
 
       awaitServing(standby, "1");
     }
-    List<String> log = healAll(cluster).api().messages();
+    List<String> log =
+        healAll(cluster).api().records().stream().map(entry -> entry.text("message")).toList();
     acknowledged.forEach(
         (sequence, message) -> assertThat(log).contains(message, atIndex(sequence.intValue() - 1)));
   }

@@ -209,8 +209,12 @@ class KubernetesMembersIT {
         "the node reports that the API server is down",
         TO_CHANGE,
         () -> discovery().equals("DOWN"));
-    assertThat(master.api().poll("/prometheus").body())
-        .containsPattern("replog_discovery_down\\S* 1.0");
+    Wait.untilAsserted(
+        "the metrics follow /cluster at the node's next tick",
+        TO_CHANGE,
+        () ->
+            assertThat(master.api().poll("/prometheus").body())
+                .containsPattern("replog_discovery_down\\S* 1.0"));
     master.api().append(Append.of("refused connections").w(3)).expect(201);
     assertThat(master.api().poll("/health/readiness").status()).isEqualTo(200);
     assertThat(master.api().poll("/health/liveness").status()).isEqualTo(200);

@@ -14,6 +14,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -171,6 +172,10 @@ public final class CommittedLog {
     Operation.Append append = history.withMessage(entry.message());
     if (append == null) {
       throw new Violation("8", "no client appended " + entry.message());
+    }
+    String key = entry.message().equals(append.messages().getFirst()) ? append.key() : null;
+    if (!Objects.equals(entry.key(), key)) {
+      throw new Violation("4", append + " is committed with the key " + entry.key());
     }
     if (append.isRefused()) {
       throw new Violation("8", append + " was refused and is committed at " + sequence);

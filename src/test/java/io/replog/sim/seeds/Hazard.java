@@ -49,6 +49,8 @@ public enum Hazard {
   LIFETIMES,
   /** Clients watch prefixes. */
   WATCHES,
+  /** A client imports batches whose messages have keys. */
+  KEYED_IMPORTS,
   /** Outages and pauses that are longer than a TTL, in a {@link MishapRun}. */
   OUTAGES,
   /** Small disks of unequal sizes that streams fill, in a {@link MishapRun}. */

@@ -156,6 +156,11 @@ public record Profile(
           Set.of(FAULTS, STOPS, Hazard.TRIMS, Hazard.ABSENCES, Hazard.STREAMS, Hazard.WATCHES),
           Duration.ofSeconds(40));
 
+  /** Has the imports of the {@link Swarm} without compaction, so its runs are far shorter. */
+  static final Profile IMPORTS =
+      new Profile(
+          "imports", 3, 3, Set.of(FAULTS, STOPS, Hazard.KEYED_IMPORTS), Duration.ofSeconds(40));
+
   /** Has the lifetimes of the {@link Swarm} without compaction, so its runs are far shorter. */
   static final Profile LIFETIMES =
       new Profile(
@@ -198,7 +203,7 @@ public record Profile(
 
   private static Stream<Profile> known() {
     return Stream.of(
-            List.of(Swarm.PROFILE, LIFETIMES, WATCHES),
+            List.of(Swarm.PROFILE, LIFETIMES, WATCHES, IMPORTS),
             ALL,
             WITH_COMPACTION,
             WITH_ABSENCES,

@@ -6,6 +6,7 @@ import io.replog.node.NodeProbe;
 import io.replog.node.membership.ClusterEnvironment;
 import io.replog.sim.compaction.Rollouts;
 import io.replog.sim.harness.History;
+import io.replog.sim.harness.KeyedImports;
 import io.replog.sim.harness.NetworkConditions;
 import io.replog.sim.harness.Operation;
 import io.replog.sim.harness.PlantedPortBug;
@@ -98,6 +99,7 @@ public final class Simulation {
   private final @Nullable SwarmFeatures swarm;
   private final @Nullable LifetimeClients lifetimes;
   private final @Nullable WatchClients watchers;
+  private final @Nullable KeyedImports imports;
   private final int clientCount;
   private final boolean steady;
   private long eventLimit;
@@ -220,6 +222,11 @@ public final class Simulation {
     this.watchers =
         profile.has(Hazard.WATCHES)
             ? new WatchClients(clock, cluster, streams.counts(), random.split())
+            : null;
+    this.imports =
+        profile.has(Hazard.KEYED_IMPORTS)
+            ? new KeyedImports(
+                clock, cluster, invariants, history, streams.counts(), random.split())
             : null;
     trace.note("seed " + seed + " " + profile + " " + shape);
   }
@@ -398,6 +405,9 @@ public final class Simulation {
     }
     if (watchers != null) {
       watchers.start(profile.length());
+    }
+    if (imports != null) {
+      imports.start(profile.length());
     }
     until(profile.length().toNanos());
     nemesis.heal();

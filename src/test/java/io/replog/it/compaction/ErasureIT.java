@@ -14,6 +14,7 @@ import io.replog.it.harness.ReplogProcess;
 import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
 import io.replog.it.retention.ArchiveIT;
+import java.io.UncheckedIOException;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -185,7 +186,7 @@ class ErasureIT {
             threads.submit(
                 () -> {
                   while (!hasEnded.get()) {
-                    node.api().poll("/messages/" + (before + 1));
+                    readDuringErasure(node.api(), before + 1);
                     Thread.sleep(50);
                   }
                   return servedWords(node, before, last);
@@ -209,6 +210,15 @@ class ErasureIT {
     }
     for (EventStream follower : followers) {
       follower.close();
+    }
+  }
+
+  /** A response that a trim overtakes ends early, and the next request gets 410. */
+  private static void readDuringErasure(NodeApi api, long sequence) {
+    try {
+      api.poll("/messages/" + sequence);
+    } catch (UncheckedIOException overtaken) {
+      api.poll("/messages/" + sequence).expectProblem(410, "trimmed");
     }
   }
 

@@ -9,6 +9,7 @@ import io.replog.it.harness.Append;
 import io.replog.it.harness.Json;
 import io.replog.it.harness.NodeApi;
 import io.replog.it.harness.Processes;
+import io.replog.it.harness.SegmentFiles;
 import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
 import io.replog.it.harness.Wait;
@@ -27,8 +28,9 @@ import java.util.SplittableRandom;
 import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine.Command;
 
 /**
@@ -54,14 +56,18 @@ class StreamsStayWholeIT {
   @Command(name = "replog")
   static final class Top {}
 
-  @Test
-  void streamsComeBackWholeAtTheSameOffsets() throws IOException {
+  @ParameterizedTest(name = "with compaction: {0}")
+  @ValueSource(booleans = {true, false})
+  void streamsComeBackWholeAtTheSameOffsets(boolean compacts) throws IOException {
     String archive =
         ENDPOINT == null
             ? processes.newDirectory("archive").toUri().toString()
             : "s3://replog/" + UUID.randomUUID();
     TestCluster.Plan plan = TestCluster.with(processes);
     ArchiveIT.aws(ENDPOINT).forEach(plan::setting);
+    if (!compacts) {
+      plan.setting("REPLOG_COMPACTION_ENABLED", "false");
+    }
     TestCluster cluster =
         plan.secondaries(1)
             .registering()
@@ -85,10 +91,7 @@ class StreamsStayWholeIT {
       append(api, "long", TEXT, "%04d".formatted(i).repeat(60_000).getBytes(UTF_8));
     }
     append(api, "chat/1", TEXT, "after the filling".getBytes(UTF_8));
-    Wait.until(
-        "retention passes the streams",
-        TO_HAPPEN,
-        () -> api.cluster().number("firstSequence") > firstOfLong);
+    Wait.until("retention passes the streams", TO_HAPPEN, () -> firstOnDisk(master) > firstOfLong);
     long last = api.lastSequence();
     Wait.until(
         "the upload", TO_HAPPEN, () -> api.cluster().number("archive", "archivedSequence") >= last);
@@ -97,7 +100,7 @@ class StreamsStayWholeIT {
     TestNode secondary = cluster.secondary(0);
     secondary.start();
     cluster.awaitWhole();
-    assertThat(secondary.api().cluster().number("firstSequence")).isGreaterThan(firstOfLong);
+    assertThat(firstOnDisk(secondary)).isGreaterThan(firstOfLong);
     assertWhole(secondary.api());
 
     Path file = processes.newDirectory("export");
@@ -123,7 +126,7 @@ class StreamsStayWholeIT {
     assertThat(withArchive("restore", archive, master.data(), "--accept-data-loss", "--from", last))
         .doesNotContain("Warning");
     start(master);
-    assertThat(api.cluster().number("firstSequence")).isGreaterThan(firstOfLong);
+    assertThat(firstOnDisk(master)).isGreaterThan(firstOfLong);
     assertWhole(api);
     append(api, "fork", TEXT, "after the restore".getBytes(UTF_8));
     assertWhole(api);
@@ -141,6 +144,12 @@ class StreamsStayWholeIT {
     assertThat(replog("import", file, "--renumber", "--url", other.url()))
         .doesNotContain("Warning");
     assertWhole(other.api());
+  }
+
+  /** The {@code firstSequence} of a compacted log also counts kept files in the archive. */
+  private static long firstOnDisk(TestNode node) {
+    String segment = SegmentFiles.of(node).getFirst().getFileName().toString();
+    return Long.parseLong(segment.replace(".log", ""));
   }
 
   private void writeStreams(NodeApi api) {

@@ -29,6 +29,9 @@ public final class KeyedImports {
   private final RandomGenerator random;
   private List<Operation.Append> parts = List.of();
 
+  /** The sequence that the first request with these parts has expected. */
+  private long expected;
+
   /** The parts of the last request. */
   private List<AppendAttempt> attempts = List.of();
 
@@ -62,11 +65,16 @@ public final class KeyedImports {
     if (node.up()) {
       // a repeated part could be completed before the rest of its batch, which waits for more
       boolean waits = attempts.stream().anyMatch(a -> !a.isAnswered() && a.processStillRuns());
+      long next = node.node().watermarks().lastSequence() + 1;
       if (waits || parts.isEmpty() || random.nextBoolean()) {
         parts = newParts();
-        sendBatch(node);
+        expected = next;
+        sendBatch(node, expected);
       } else if (random.nextBoolean() && parts.stream().allMatch(part -> part.key() != null)) {
-        sendBatch(node);
+        // with another sequence, a key is free again once it has left the window
+        boolean isInWindow =
+            expected <= next && next - expected < cluster.shape().deduplicationEntries();
+        sendBatch(node, isInWindow ? next : expected);
       } else {
         parts.stream().filter(part -> part.key() != null).forEach(part -> repeat(node, part));
         parts = List.of();
@@ -102,15 +110,13 @@ public final class KeyedImports {
     return made;
   }
 
-  /** A repetition expects the next sequence too, so only its keys can stop it. */
-  private void sendBatch(SimNode node) {
+  private void sendBatch(SimNode node, long first) {
     List<byte[]> payloads = new ArrayList<>();
     List<@Nullable String> keys = new ArrayList<>();
     for (Operation.Append part : parts) {
       payloads.addAll(part.request().payloads());
       keys.addAll(Collections.nCopies(part.messages().size(), part.key()));
     }
-    long first = node.node().watermarks().lastSequence() + 1;
     Operation.Append any = parts.getFirst();
     List<AppendAttempt> sent = parts.stream().map(part -> new AppendAttempt(part, node)).toList();
     attempts = sent;

@@ -17,6 +17,7 @@ from typing import Any
 HOME = Path(__file__).resolve().parents[2]
 REPLOG = HOME / "replog"
 TIMEOUT_SECONDS = 300
+DIRECT = urllib.request.build_opener(urllib.request.ProxyHandler({}))  # each new one would load the system's certificates
 
 
 def wait_for(what: str, condition: Callable[[], bool], pause: float = 0.2) -> None:
@@ -34,8 +35,7 @@ def wait_for(what: str, condition: Callable[[], bool], pause: float = 0.2) -> No
 
 def view(port: int) -> Any:
     """Returns the document of GET /cluster."""
-    direct = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with direct.open(f"http://127.0.0.1:{port}/cluster", timeout=10) as response:
+    with DIRECT.open(f"http://127.0.0.1:{port}/cluster", timeout=10) as response:
         return json.load(response)
 
 

@@ -5,7 +5,7 @@ import tempfile
 import threading
 from concurrent.futures import ThreadPoolExecutor
 
-from .cluster import CHART, LOAD, LOAD_POD, MASTER, PRODUCTION, SECONDARIES, Cluster, Failed, image_values, settings, until
+from .cluster import CHART, LOAD, LOAD_POD, MASTER, PRODUCTION, SECONDARIES, Cluster, Failed, image_values, run, settings, until
 from .load import Load
 from .shared import archive_values, check_kept_files, compact, cordoned, new_namespace, other_machines, released_chart
 
@@ -17,12 +17,16 @@ def released(cluster: Cluster, load: Load) -> None:
     machine = other_machines(cluster)[0]
     new_namespace(cluster, load)
     cluster.values = {**cluster.given, "security.enabled": "true", "podLabels.e2e": cluster.namespace}
+    # A label places the master, and then every machine gets it, because --reuse-values cannot remove a nodeSelector.
+    run("kubectl", "label", "nodes", "--all", "e2e-master-")
+    run("kubectl", "label", "node", machine, "e2e-master=allowed")
     with tempfile.TemporaryDirectory() as directory, cordoned(machine):  # keeps the secondaries off the master's machine
         cluster.helm("install", released_chart(directory), *settings(
-            {**cluster.values, **cluster.released_image, r"master.nodeSelector.kubernetes\.io/hostname": machine, "antiAffinity": "hard"}))
+            {**cluster.values, **cluster.released_image, "master.nodeSelector.e2e-master": "allowed", "antiAffinity": "hard"}))
         until("the secondaries have their machines", 120, lambda: sum("nodeName" in p["spec"] for p in cluster.pods("secondary")) == 2)
     load.ensure()
     cluster.await_whole()
+    run("kubectl", "label", "nodes", "--all", "--overwrite", "e2e-master=allowed")
     load.add_streams()
     load.more()
 
@@ -30,7 +34,7 @@ def released(cluster: Cluster, load: Load) -> None:
 def upgrade(cluster: Cluster, load: Load) -> str:
     """helm upgrade --reuse-values of every pod to this chart and image under load; log, stream and tokens hold"""
     # the placement of the step `released` would leave no machine for the pods that later steps add
-    values = {**image_values(load.image), "antiAffinity": "soft", "master.nodeSelector": "null"}
+    values = {**image_values(load.image), "antiAffinity": "soft"}
     return replace_pods(cluster, load, load.image, "upgrade", str(CHART), "--reuse-values", *settings(values))
 
 

@@ -1,7 +1,7 @@
 {{- $erase := .Values.erase -}}
 {{- if ($erase).schedule -}}
 {{- if eq (include "replog.compaction" .) "false" -}}
-{{- fail "erase.schedule needs compaction, but compaction.enabled is false; set it to null" -}}
+{{- fail "erase.schedule needs compaction, but compaction.enabled is false; set it to true" -}}
 {{- end -}}
 {{- if (.Values.archive).readOnly -}}
 {{- fail "erase.schedule: an erasure must delete in the archive, but archive.readOnly is set" -}}

@@ -34,14 +34,19 @@ public final class NodeProbe {
     isScheduled.set(((LocalNode) node).localLog.streams(), true);
   }
 
-  /** Returns whether a master holds requests until it has followed a jump of its clock. */
+  /** Returns whether a master holds requests for a jump of its clock, or for its secondaries. */
   public static boolean holdsRequests(Node master) {
     try {
       Field requests = MasterNode.class.getDeclaredField("requests");
-      Field held = RequestQueue.class.getDeclaredField("held");
       requests.setAccessible(true);
-      held.setAccessible(true);
-      return !((Collection<?>) held.get(requests.get(master))).isEmpty();
+      for (String name : new String[] {"held", "earlyWrites"}) {
+        Field queue = RequestQueue.class.getDeclaredField(name);
+        queue.setAccessible(true);
+        if (!((Collection<?>) queue.get(requests.get(master))).isEmpty()) {
+          return true;
+        }
+      }
+      return false;
     } catch (ReflectiveOperationException e) {
       throw new LinkageError(e.getMessage(), e);
     }

@@ -151,6 +151,7 @@ class SimulatorTest {
     "single,859",
     "injected,245",
     "everything,31",
+    "everything,1100",
     "outages,1025",
     "everything+streams,1111",
     "repairs+compaction,45",

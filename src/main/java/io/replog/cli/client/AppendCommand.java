@@ -57,13 +57,10 @@ public final class AppendCommand extends ReplogCommand {
   private static final Pattern KEY_OF_BATCH =
       Pattern.compile("(\\p{XDigit}{8}-[-\\p{XDigit}]{27})@([1-9]\\d{0,17})-(\\d{1,18})");
 
-  private static final Pattern RANGE =
-      Pattern.compile("\"firstSequence\":\\d+,\"lastSequence\":\\d+");
-
   private final InputStream in;
   private String repeatKey = "";
   private long confirmed;
-  private int exitCode = ExitCodes.DONE;
+  private @Nullable ConfirmedLines results;
 
   @Parameters(
       index = "0",
@@ -102,13 +99,14 @@ public final class AppendCommand extends ReplogCommand {
   public Integer call() throws ClientException {
     check();
     repeatKey = key == null ? UUID.randomUUID().toString() : key;
+    results = new ConfirmedLines(output, escapingOut(), err());
     try (ReplogClient client = node.client()) {
       if (text.equals("-")) {
         appendLines(client, new InputLines(in, MAX_LINE));
       } else {
         print(append(client, List.of(text), repeatKey), 1);
       }
-      return exitCode;
+      return results.isAnyLate() ? ExitCodes.NOT_IN_TIME : ExitCodes.DONE;
     } catch (ClientException e) {
       advise(e);
       throw e;
@@ -253,21 +251,10 @@ public final class AppendCommand extends ReplogCommand {
     return write.timeoutMs == null ? null : Duration.ofMillis(write.timeoutMs);
   }
 
-  /** Prints a line for each message. One thread at a time calls this, in the order of the input. */
+  /** One thread at a time calls this, in the order of the input. */
   private synchronized void print(Appended appended, int messages) {
     for (int i = 0; i < messages; i++) {
-      Appended one = appended.part(i);
-      escapingOut()
-          .println(
-              output == OutputFormat.json
-                  ? RANGE
-                      .matcher(one.json().strip())
-                      .replaceFirst("\"sequence\":" + one.lastSequence())
-                  : AppendedText.describe(one));
-      if (!one.satisfied()) {
-        err().println("replog: " + AppendedText.describeTimeout(one));
-        exitCode = ExitCodes.NOT_IN_TIME;
-      }
+      Objects.requireNonNull(results).add(appended.part(i));
     }
     confirmed += messages;
   }

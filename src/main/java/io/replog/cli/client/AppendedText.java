@@ -20,14 +20,18 @@ final class AppendedText {
    * sequence comes first so that scripts can parse it.
    */
   static String describe(Appended appended) {
+    return appended.lastSequence() + afterSequence(appended);
+  }
+
+  /** Returns the part of {@link #describe} that the messages of a batch share. */
+  static String afterSequence(Appended appended) {
     String copies =
         appended.copies().stream()
             .filter(copy -> appended.journal() ? copy.durable() : copy.stored())
             .map(AppendedText::copy)
             .collect(Collectors.joining(", "));
-    return "%d (epoch %d)%s%s"
+    return " (epoch %d)%s%s"
         .formatted(
-            appended.lastSequence(),
             appended.epoch(),
             copies.isEmpty() ? "" : " on " + copies,
             appended.replayed() ? ", appended by an earlier request" : "");

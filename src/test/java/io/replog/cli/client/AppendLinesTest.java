@@ -11,6 +11,7 @@ import java.io.ByteArrayInputStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -22,7 +23,14 @@ class AppendLinesTest {
   private static final String PROBLEM = "application/problem+json";
 
   @AutoClose private final StubNode node = new StubNode();
-  private final StringWriter out = new StringWriter();
+  private int flushes;
+  private final StringWriter out =
+      new StringWriter() {
+        @Override
+        public void flush() {
+          flushes++;
+        }
+      };
   private final StringWriter err = new StringWriter();
 
   @Test
@@ -45,6 +53,28 @@ class AppendLinesTest {
     assertThat(node.requests()).hasSize(2);
     assertThat(node.requests().getFirst().header("Idempotency-key")).isEqualTo(inDoubt);
     assertThat(out.toString()).contains("{\"sequence\":11}", "{\"sequence\":12}");
+  }
+
+  @Test
+  void printsTheLinesOfABatchWithOneWrite() {
+    String batch = "{\"firstSequence\":9,\"lastSequence\":11,\"epoch\":2}";
+    String key = UUID.randomUUID() + "@1-3";
+    byte[] input = "a\nb\nc\nd\n".getBytes(UTF_8);
+    for (String format : List.of("text", "json")) {
+      node.answers(201, JSON, batch).answers(201, JSON, "{\"sequence\":12,\"epoch\":2}");
+      assertThat(append(input, "--key", key, "--output", format)).isZero();
+    }
+    assertThat(out.toString().lines())
+        .containsExactly(
+            "9 (epoch 2)",
+            "10 (epoch 2)",
+            "11 (epoch 2)",
+            "12 (epoch 2)",
+            "{\"sequence\":9,\"epoch\":2}",
+            "{\"sequence\":10,\"epoch\":2}",
+            "{\"sequence\":11,\"epoch\":2}",
+            "{\"sequence\":12,\"epoch\":2}");
+    assertThat(flushes).isEqualTo(4);
   }
 
   @Test

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * u32  version, which also covers the encoding of a row
  * u64  sequence of the last applied entry
  * 32   hash of that entry
- * u8   1 if the table has ever had a row, else 0
+ * u8   flags: 1 if the table has ever had a row, 2 if it precedes the first catalog
  * u32  number of rows
  * for each row: u32 length, then the row as the table stores it
  * u32  CRC-32C of all bytes before
@@ -39,10 +39,18 @@ public final class StreamTableFile {
 
   private static final String TEMPORARY = NAME + ".tmp";
   private static final int VERSION = 1;
+  private static final int HAS_HAD_ROW = 1;
+  private static final int PRECEDES_CATALOG = 2;
   private static final int BUFFER_BYTES = 256 << 10;
 
-  /** The encoded rows after the entry with this sequence and hash. */
-  public record Content(long sequence, Hash hash, boolean hasHadRow, List<byte[]> rows) {}
+  /**
+   * The encoded rows after the entry with this sequence and hash.
+   *
+   * @param precedesCatalog whether the directory has format 2, but its log has no offer or keep up
+   *     to that entry
+   */
+  public record Content(
+      long sequence, Hash hash, boolean hasHadRow, boolean precedesCatalog, List<byte[]> rows) {}
 
   private final Disk disk;
 
@@ -66,13 +74,14 @@ public final class StreamTableFile {
       require(in.readInt() == VERSION, "has another version");
       long sequence = in.readLong();
       Hash hash = Hash.of(bytes(in, Hash.BYTES));
-      boolean hasHadRow = in.readBoolean();
+      int flags = in.readUnsignedByte();
       List<byte[]> rows = new ArrayList<>();
       for (int left = in.readInt(); left > 0; left--) {
         rows.add(bytes(in, in.readInt()));
       }
       require((int) checked.getChecksum().getValue() == in.readInt(), "has a wrong checksum");
-      return new Content(sequence, hash, hasHadRow, rows);
+      return new Content(
+          sequence, hash, (flags & HAS_HAD_ROW) != 0, (flags & PRECEDES_CATALOG) != 0, rows);
     } catch (EOFException e) {
       throw new IOException(disk.describe(NAME) + " is cut off", e);
     }
@@ -90,7 +99,9 @@ public final class StreamTableFile {
         ByteBuffer hash = ByteBuffer.allocate(Hash.BYTES);
         content.hash().write(hash);
         out.write(hash.array());
-        out.writeBoolean(content.hasHadRow());
+        out.writeByte(
+            (content.hasHadRow() ? HAS_HAD_ROW : 0)
+                | (content.precedesCatalog() ? PRECEDES_CATALOG : 0));
         out.writeInt(content.rows().size());
         for (byte[] row : content.rows()) {
           out.writeInt(row.length);

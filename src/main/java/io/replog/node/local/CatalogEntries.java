@@ -75,7 +75,7 @@ public final class CatalogEntries {
     saved = entry;
   }
 
-  /** Returns whether {@code kept/current} may be lost, so that no replay may skip entries. */
+  /** Returns whether {@code kept/current} may be lost, so that a replay must find the entry. */
   boolean needsReplay() {
     return saved == null && directory.state().usesKeptFiles();
   }

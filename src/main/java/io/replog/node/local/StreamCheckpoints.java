@@ -5,6 +5,7 @@ import io.replog.core.stream.StreamTable;
 import io.replog.storage.StreamTableFile;
 import io.replog.storage.disk.StorageException;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -49,7 +50,7 @@ final class StreamCheckpoints {
   /** Restores the table if the log has the file's last entry. Returns its sequence, or else 0. */
   long restore() {
     try {
-      StreamTableFile.Content content = catalogEntries.needsReplay() ? null : file.read();
+      StreamTableFile.Content content = readUnlessItHidesCatalog();
       if (content != null && localLog.contains(content.sequence(), content.hash())) {
         applier.restore(content.rows(), content.sequence(), content.hasHadRow());
         savedSequence = content.sequence();
@@ -58,6 +59,14 @@ final class StreamCheckpoints {
       LOG.warn("replaying the whole log for its streams reason={}", e.getMessage());
     }
     return savedSequence;
+  }
+
+  /** A node without {@code kept/current} must meet each offer and keep in its replay. */
+  private StreamTableFile.@Nullable Content readUnlessItHidesCatalog() throws IOException {
+    StreamTableFile.Content content = file.read();
+    return content == null || content.precedesCatalog() || !catalogEntries.needsReplay()
+        ? content
+        : null;
   }
 
   /** Called at every heartbeat. */
@@ -106,14 +115,21 @@ final class StreamCheckpoints {
     Hash hash = localLog.hashAt(sequence);
     StreamTable.Snapshot snapshot = applier.snapshot();
     boolean hasHadRow = applier.hold().hasHadRow();
-    return () -> write(sequence, hash, hasHadRow, snapshot);
+    boolean precedesCatalog = localLog.state().usesKeptFiles() && catalogEntries.applied() == null;
+    return () -> write(sequence, hash, hasHadRow, precedesCatalog, snapshot);
   }
 
   private synchronized void write(
-      long sequence, Hash hash, boolean hasHadRow, StreamTable.Snapshot snapshot) {
+      long sequence,
+      Hash hash,
+      boolean hasHadRow,
+      boolean precedesCatalog,
+      StreamTable.Snapshot snapshot) {
     try {
       if (!isClosed) {
-        file.write(new StreamTableFile.Content(sequence, hash, hasHadRow, snapshot.encodedRows()));
+        file.write(
+            new StreamTableFile.Content(
+                sequence, hash, hasHadRow, precedesCatalog, snapshot.encodedRows()));
         savedSequence = sequence;
       }
     } catch (IOException | StorageException e) {

@@ -6,9 +6,11 @@ import ch.qos.logback.classic.Level;
 import io.replog.Records;
 import io.replog.config.CompactionMode;
 import io.replog.core.stream.Caps;
+import io.replog.core.stream.CatalogEntry;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
+import io.replog.node.NodeProbe;
 import io.replog.node.api.CompactionApi.EraseResult;
 import io.replog.sim.SimulatorMain;
 import io.replog.sim.harness.Scenario;
@@ -60,6 +62,30 @@ class FenceTest {
     run.awaitMaster(run.node("master-1"));
     run.pass(Duration.ofSeconds(2));
     assertThat(run.active().node().compaction().progress().state()).hasToString("ON");
+  }
+
+  @Test
+  void aStartWithoutASavedCatalogEntryReplaysOnlyIfTheLogMayHaveOne() {
+    SimNode node = run.node("secondary-0");
+    run.start();
+    write(capped());
+    run.pass(Duration.ofSeconds(2));
+    assertThat(node.state().usesKeptFiles()).isTrue();
+    assertThat(NodeProbe.savedCatalogEntry(node.node())).isNull();
+    long applied = NodeProbe.appliedSequence(node.node());
+    node.stop();
+    node.start();
+    assertThat(NodeProbe.appliedSequence(node.node())).isEqualTo(applied).isPositive();
+
+    churn();
+    CatalogEntry saved = NodeProbe.savedCatalogEntry(node.node());
+    assertThat(saved).isNotNull();
+    run.partition(node);
+    node.stop();
+    node.disk().spoilSector("kept/current", 0);
+    node.start();
+    assertThat(NodeProbe.appliedSequence(node.node())).isLessThan(saved.sequence());
+    run.await("the entry", () -> saved.equals(NodeProbe.savedCatalogEntry(node.node())));
   }
 
   @ParameterizedTest

@@ -122,13 +122,22 @@ class Blocking(Test):
 
     def test_a_list_of_messages_that_is_cut_after_its_head_stays_whole(self):
         def cut(request):
-            reply = replace(request.forward(), framing="none")
-            return replace(reply, body=b"") if "ndjson" in request.headers["Accept"] else reply
+            return replace(request.forward(), framing="none", body=b"")
 
         first, second = self.node.append_message("a"), self.node.append_message("b")
-        messages = self.client(self.relay(cut).url).read_messages(first)
+        messages = self.client(self.relay(first_then_node(cut)).url).read_messages(first)
         own = [(one.sequence, one.text) for one in messages if one.text in ("a", "b")]
         self.assertEqual(own, [(first, "a"), (second, "b")])
+
+    def test_messages_have_their_sequences_with_and_without_a_gap(self):
+        pages = [
+            b'{"messages":["a","b"],"from":4}',
+            b'{"messages":["c","d"],"sequences":[7,9],"from":6}',
+            b'{"messages":[],"from":10}',
+        ]
+        client = self.client(self.relay(lambda _: Reply(200, {"Content-Type": "application/json"}, pages.pop(0))).url)
+        read = [(one.sequence, one.text) for one in client.read_messages(4)]
+        self.assertEqual(read, [(4, "a"), (5, "b"), (7, "c"), (9, "d")])
 
     def test_a_proxy_without_lengths_serves_reads(self):
         self.node.append(self.name, b"abc", create=True)

@@ -1,8 +1,8 @@
 // Reads a stream or the log to its end, and never takes a part of a response for the whole.
 import type { Call, Cluster } from "./cluster.js";
 import { ReplogError, UnavailableError, errorOf, named } from "./errors.js";
-import { type Answer, documentOf, fromJson, mayBeCut } from "./outcomes.js";
-import { BEGINNING, EMPTY, NOW, type Page, isJson, offsetOf, pageOf, pathOf, poll } from "./pages.js";
+import { type Answer, fromJson, mayBeCut } from "./outcomes.js";
+import { BEGINNING, EMPTY, JSON_TYPE, NOW, type Page, isJson, offsetOf, pageOf, pathOf, poll } from "./pages.js";
 import { joined } from "./values.js";
 
 export interface Message {
@@ -52,12 +52,10 @@ async function pollPart<T>(cluster: Cluster, stream: string, offset: string, cal
 }
 
 export async function* readMessages(cluster: Cluster, from: number | undefined, concern: string, signal?: AbortSignal): AsyncGenerator<Message, void> {
-  const get = <T>(type: string, limit: number, parse: (answer: Answer) => T) =>
-    cluster.send("GET", "/messages", { query: { from, concern, limit, show: "messages" }, headers: { Accept: type }, lane: "reads", signal }, parse);
-  const isAtEnd = () => get("application/json", 1, (answer) => documentOf<{ messages: unknown[] }>(answer, "messages").messages.length === 0);
   for (;;) {
-    const [messages, isWhole] = await get("application/x-ndjson", 256, (answer) => [messagesOf(answer), !mayBeCut(answer)] as const);
-    if (messages.length === 0 && (isWhole || (await isAtEnd()))) return;
+    const call: Call = { query: { from, concern, limit: 256, show: "messages" }, headers: { Accept: JSON_TYPE }, lane: "reads", signal };
+    const messages = await cluster.send("GET", "/messages", call, messagesOf);
+    if (messages.length === 0) return;
     for (const message of messages) {
       from = message.sequence + 1;
       yield message;
@@ -65,11 +63,9 @@ export async function* readMessages(cluster: Cluster, from: number | undefined, 
   }
 }
 
+/** A page lists its sequences only if they have a gap. */
 function messagesOf({ body }: Answer): Message[] {
-  const lines = new TextDecoder().decode(body).split("\n").filter((line) => line !== "");
-  return lines.map((line) => {
-    const { sequence, message } = fromJson<{ sequence?: number; message: string }>(line);
-    if (sequence === undefined) throw new ReplogError("the response has no member sequence");
-    return { sequence, text: message };
-  });
+  const { messages, from, sequences } = fromJson<{ messages?: string[]; from?: number; sequences?: number[] }>(new TextDecoder().decode(body));
+  if (!messages || from === undefined) throw new ReplogError("the response is no list of messages");
+  return messages.map((text, index) => ({ sequence: sequences?.[index] ?? from + index, text }));
 }

@@ -10,7 +10,6 @@ import httpx
 
 from ._cluster import Cluster, Request, until
 from ._errors import OutcomeUnknownError
-from ._outcomes import is_framed
 from ._pages import JSON
 from ._producers import Key, text_of_key
 from ._repetitions import Repetitions
@@ -57,11 +56,8 @@ async def read_messages(
     end = until(deadline)
     while True:
         query = {"from": start, "concern": concern, "limit": 256, "show": "messages"}
-        request = Request("GET", "/messages", query, {"Accept": "application/x-ndjson"}, until=end)
-        messages, is_whole = await cluster.send(request, lambda one: (_messages(one), is_framed(one)))
-        if not messages and not is_whole:  # a proxy may have cut the response after its head; JSON shows its end
-            request = Request("GET", "/messages", {**query, "limit": 1}, {"Accept": JSON}, until=end)
-            messages = await cluster.send(request, _messages_in_json)
+        request = Request("GET", "/messages", query, {"Accept": JSON}, until=end)
+        messages = await cluster.send(request, _messages)
         if not messages:
             return
         for message in messages:
@@ -70,11 +66,8 @@ async def read_messages(
 
 
 def _messages(response: httpx.Response) -> list[Message]:
-    if not response.headers["Content-Type"].startswith("application/x-ndjson"):
-        raise ValueError("a node sends lines of JSON")
-    return [Message(one["sequence"], one["message"]) for one in map(json.loads, response.content.splitlines())]
-
-
-def _messages_in_json(response: httpx.Response) -> list[Message]:
-    page = response.json()
-    return [Message(*one) for one in zip(page["sequences"], page["messages"], strict=True)] if page["messages"] else []
+    """A page lists its sequences only if they have a gap."""
+    page = json.loads(response.content)
+    texts, first = page["messages"], page["from"]
+    sequences = page.get("sequences", range(first, first + len(texts)))
+    return [Message(*one) for one in zip(sequences, texts, strict=True)]

@@ -214,6 +214,13 @@ test("each call repeats a request whose JSON is cut", async (t) => {
   assert.deepEqual((await all(closing.readMessages(sequence)))[0], { sequence, text: name });
 });
 
+test("messages have their sequences with and without a gap", async (t) => {
+  const pages = ['{"messages":["a","b"],"from":4}', '{"messages":["c","d"],"sequences":[7,9],"from":6}', '{"messages":[],"from":10}'];
+  const { url } = await relay(t, () => ({ status: 200, headers: { "content-type": "application/json" }, body: pages.shift() }));
+  const read = await Array.fromAsync(connect({ urls: url }).readMessages(4), ({ sequence, text }) => `${sequence}${text}`);
+  assert.deepEqual(read, ["4a", "5b", "7c", "9d"]);
+});
+
 test("an append to a closed stream has an error class of its own", async () => {
   const name = await streamOf("placed");
   await direct.append(name, "shipped", { key: "shipped" });

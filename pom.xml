@@ -26,11 +26,11 @@
     <micronaut.version>5.3.4</micronaut.version>
     <micronaut.bom.version>5.3.3</micronaut.bom.version>
     <micronaut.serde.version>3.2.7</micronaut.serde.version>
-    <micronaut.reactor.version>4.0.0</micronaut.reactor.version>
+    <micronaut.reactor.version>4.3.0</micronaut.reactor.version>
     <micronaut.test.version>5.2.0</micronaut.test.version>
-    <!-- These two modules are compiled for Micronaut 4, and run on 5. Their later releases do not resolve. -->
+    <micronaut.micrometer.version>6.1.2</micronaut.micrometer.version>
+    <!-- This module is compiled for Micronaut 4, and runs on 5. Its later releases do not resolve. -->
     <micronaut.kubernetes.version>7.0.0</micronaut.kubernetes.version>
-    <micronaut.micrometer.version>5.13.3</micronaut.micrometer.version>
     <junit.version>6.1.3</junit.version>
     <picocli.version>4.7.7</picocli.version>
     <jspecify.version>1.0.1</jspecify.version>
@@ -63,9 +63,8 @@
     <nullaway.version>0.14.4</nullaway.version>
     <helm-java.version>0.0.21</helm-java.version>
     <google-java-format.version>1.37.0</google-java-format.version>
-    <!-- Later releases of Surefire and the Enforcer do not load in Maven 3.8, with which .ci/clusters/lab builds the image. -->
-    <surefire.version>3.6.1</surefire.version>
-    <enforcer.version>3.7.0</enforcer.version>
+    <surefire.version>3.7.0</surefire.version>
+    <enforcer.version>3.8.0</enforcer.version>
 
     <!-- For Surefire and Failsafe. The output of passed tests is in target/*-reports/*-output.txt.
          Nodes set the TLS property themselves. The JDK reads it once, at the first handshake of a JVM. -->
@@ -830,46 +829,6 @@
                   <includes>
                     <include>**/AsyncCallbackSink*</include>
                     <include>**/*CoreV1ApiReactorClient*</include>
-                  </includes>
-                </filter>
-                <!-- Of Bouncy Castle's 7600 classes, 800 are used: to issue certificates, and to read keys in PEM format. -->
-                <filter>
-                  <artifact>org.bouncycastle:*</artifact>
-                  <includes>
-                    <include>org/bouncycastle/asn1/**</include>
-                    <include>org/bouncycastle/cert/*</include>
-                    <include>org/bouncycastle/cert/jcajce/**</include>
-                    <include>org/bouncycastle/cms/CMSException*</include>
-                    <include>org/bouncycastle/crypto/*</include>
-                    <include>org/bouncycastle/crypto/constraints/**</include>
-                    <include>org/bouncycastle/crypto/digests/**</include>
-                    <include>org/bouncycastle/crypto/ec/**</include>
-                    <include>org/bouncycastle/crypto/io/**</include>
-                    <include>org/bouncycastle/crypto/params/**</include>
-                    <include>org/bouncycastle/internal/**</include>
-                    <include>org/bouncycastle/jcajce/*</include>
-                    <include>org/bouncycastle/jcajce/io/**</include>
-                    <include>org/bouncycastle/jcajce/provider/util/**</include>
-                    <include>org/bouncycastle/jcajce/spec/**</include>
-                    <include>org/bouncycastle/jcajce/util/**</include>
-                    <include>org/bouncycastle/math/**</include>
-                    <include>org/bouncycastle/openssl/**</include>
-                    <include>org/bouncycastle/operator/*</include>
-                    <include>org/bouncycastle/operator/jcajce/**</include>
-                    <include>org/bouncycastle/pkcs/**</include>
-                    <include>org/bouncycastle/util/**</include>
-                  </includes>
-                </filter>
-                <filter>
-                  <artifact>com.fasterxml.jackson.core:jackson-databind</artifact>
-                  <includes>
-                    <include>com/fasterxml/jackson/databind/util/StdDateFormat*</include>
-                  </includes>
-                </filter>
-                <filter>
-                  <artifact>com.fasterxml.jackson.core:jackson-core</artifact>
-                  <includes>
-                    <include>com/fasterxml/jackson/core/io/NumberInput*</include>
                   </includes>
                 </filter>
               </filters>

@@ -1,5 +1,6 @@
-// The public API of the TypeScript package in version 0.11.0, as tsc has declared it. Never change it.
-// signToken comes from "replog/sign", and Follower and Producer are only types.
+// The public API of the TypeScript package in version 0.12.0, as tsc has declared it. Never change it.
+// signToken comes from "replog/sign", and Follower, Producer and Watcher are only types.
+// StreamInfo and StreamDetails include the members of their base, which the package does not export.
 export interface AppendOptions extends CallOptions {
     at?: string;
     key?: string;
@@ -9,29 +10,16 @@ export interface AppendOptions extends CallOptions {
 export interface CreatingOptions extends Omit<AppendOptions, "create"> {
     create?: boolean | StreamSettings;
 }
-export interface StreamSettings {
-    contentType?: string;
-    ttlMs?: number;
-    maxAppends?: number;
-    maxBytes?: number;
-    maxAgeMs?: number;
-}
-export interface CreateOptions extends CallOptions, StreamSettings {
-}
 export interface ProducerOptions extends Pick<CreatingOptions, "create" | "contentType"> {
+    intervalMs?: number;
     signal?: AbortSignal;
 }
 export interface Producer<T = unknown> {
     send(value: T): Promise<void>;
-    flush({ signal }?: CallOptions): Promise<void>;
+    flush(options?: CallOptions): Promise<void>;
     close(options?: CallOptions): Promise<void>;
 }
-export interface StreamInfo {
-    name: string;
-    contentType: string;
-    offset: string;
-    appends: number;
-    closed: boolean;
+export interface CreateOptions extends CallOptions, StreamSettings {
 }
 export interface MessageOptions extends CallOptions {
     w?: number | "majority" | "all" | "certified";
@@ -42,22 +30,40 @@ export declare class Client {
     constructor(options?: ClientOptions);
     get url(): string;
     create(name: string, options?: CreateOptions): Promise<void>;
+    fork(source: string, name: string, options?: ForkOptions): Promise<string>;
     append(name: string, value: unknown, options?: CreatingOptions): Promise<string>;
     appendAll(name: string, values: Iterable<unknown>, options?: Omit<CreatingOptions, "contentType">): Promise<string>;
     producer<T = unknown>(name: string, options?: ProducerOptions): Producer<T>;
+    read<T = unknown>(name: string, options: LastOptions | LimitOptions): Promise<HistoryPage<T>>;
+    read<T = unknown>(name: string, offset: string | undefined, options: LimitOptions): Promise<HistoryPage<T>>;
     read<T = unknown>(name: string, options: CallOptions): Promise<Page<T>>;
     read<T = unknown>(name: string, offset?: string, options?: CallOptions): Promise<Page<T>>;
-    listStreams(prefix?: string, { signal }?: CallOptions): AsyncGenerator<StreamInfo, void>;
-    cut(name: string, offset: string, { signal }?: CallOptions): Promise<void>;
-    closeStream(name: string, { signal }?: CallOptions): Promise<string>;
-    delete(name: string, { signal }?: CallOptions): Promise<void>;
+    info(name: string, options?: CallOptions): Promise<StreamDetails>;
+    listStreams(prefix?: string, options?: CallOptions): AsyncGenerator<StreamInfo, void>;
+    watch(prefix?: string, options?: WatchOptions): Watcher;
+    setLifetime(name: string, options: LifetimeOptions): Promise<void>;
+    keep(name: string, options?: KeepOptions): Promise<void>;
+    cut(name: string, offset: string, options?: CallOptions): Promise<void>;
+    closeStream(name: string, options?: CallOptions): Promise<string>;
+    delete(name: string, options?: CallOptions): Promise<void>;
     follow<T = unknown>(streams: string | Iterable<string> | ReadonlyMap<string, string> | Record<string, string>, options?: FollowOptions): Follower<T>;
     work<T = unknown>(reader: string, prefix: string, handler: (job: Job<T>) => unknown, options?: WorkOptions): Promise<void>;
     drain(graceMs?: number): void;
-    appendMessage(text: string, { w, timeoutMs, key, signal }?: MessageOptions): Promise<number>;
-    readMessages(start?: number, { concern, signal }?: CallOptions & {
+    appendMessage(text: string, options?: MessageOptions): Promise<number>;
+    readMessages(start?: number, options?: CallOptions & {
         concern?: "local" | "majority" | "linearizable";
     }): AsyncGenerator<Message, void>;
+}
+export interface StreamSettings {
+    contentType?: string;
+    ttlMs?: number;
+    maxAppends?: number;
+    maxBytes?: number;
+    maxAgeMs?: number;
+}
+export interface ForkOptions extends CallOptions {
+    at?: string;
+    ttlMs?: number;
 }
 export interface Problem {
     status: number;
@@ -113,6 +119,49 @@ export interface Follower<T = unknown> extends AsyncIterable<Page<T>> {
     remove(name: string): void;
     [Symbol.asyncIterator](): AsyncGenerator<Page<T>, void>;
 }
+export interface LastOptions extends CallOptions {
+    last: number;
+    before?: string;
+}
+export interface LimitOptions extends CallOptions {
+    limit: number;
+}
+export interface Append<T = unknown> {
+    offset: string;
+    values: T[];
+    data: Uint8Array;
+}
+export interface HistoryPage<T = unknown> extends Page<T> {
+    start: string;
+    appends: Append<T>[];
+}
+export interface StreamInfo {
+    name: string;
+    contentType: string;
+    offset: string;
+    closed: boolean;
+    ttlMs?: number;
+    expiresAt?: string;
+    appends: number;
+}
+export interface StreamDetails {
+    name: string;
+    contentType: string;
+    offset: string;
+    closed: boolean;
+    ttlMs?: number;
+    expiresAt?: string;
+    maxAppends?: number;
+    maxBytes?: number;
+    maxAgeMs?: number;
+}
+export interface KeepOptions extends CallOptions {
+    at?: string;
+}
+export interface LifetimeOptions extends KeepOptions {
+    ttlMs?: number;
+    expiresAt?: Date | string;
+}
 export interface ClientOptions {
     urls?: string | readonly string[];
     url?: string | readonly string[];
@@ -138,9 +187,30 @@ export interface Message {
     sequence: number;
     text: string;
 }
-export declare function signToken(secret: string | Uint8Array, read: string | Iterable<string>, { ttlMs }?: {
+export declare function signToken(secret: string | Uint8Array, read: string | Iterable<string>, options?: {
     ttlMs?: number;
+    list?: string | Iterable<string>;
 }): Promise<string>;
+export interface WatchOptions {
+    onError?: (error: ReplogError) => void | Promise<void>;
+    signal?: AbortSignal;
+}
+export type Change = {
+    kind: "stream";
+    name: string;
+    stream: StreamInfo;
+} | {
+    kind: "deleted";
+    name: string;
+    stream?: undefined;
+} | {
+    kind: "synced";
+    name: string;
+    stream?: undefined;
+};
+export interface Watcher extends AsyncIterable<Change> {
+    [Symbol.asyncIterator](): AsyncGenerator<Change, void>;
+}
 export interface Job<T = unknown> extends Page<T> {
     attempt: number;
     signal: AbortSignal;

@@ -984,7 +984,7 @@ paths:
         until the position has passed that page.
         These three get 409 if the lease has ended. retry ends a pause. skip stores the position after the next append, or the first
         offset that remains if that append is gone. These two get 412 if the position is not from. Unless force is true, skip gets 409
-        until the next append has failed alone. The only append that waits may also be skipped if no page with it has failed.
+        unless the next append has failed alone or is gone.
         Only the active master serves them, and a standby forwards them.
       parameters:
         - {name: reader, in: path, required: true, schema: {type: string}, example: mailer}

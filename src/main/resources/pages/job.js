@@ -85,7 +85,7 @@ function cutNote() {
 }
 
 /** @param {Behind} stream */
-const mayBeGood = ({ error, failedAlone, state, lag }) => (error !== undefined || lag > 1) && !failedAlone && state !== 'gone';
+const mayBeGood = ({ failedAlone, state }) => !failedAlone && state !== 'gone';
 
 /** @param {Behind} stream */
 function details(stream) {

@@ -111,14 +111,14 @@ public final class Pools {
    * Moves the reader past the next append, or past all that are gone.
    *
    * @throws ProblemException with status 412 if the position is no longer {@code from}; 409 if it
-   *     is the end, or if the master cannot tell yet whether the next append is the one that fails
+   *     is the end, or if the next append has not failed alone
    * @throws LostAnswerException if the outcome is unknown; the same call skips nothing more
    */
   public Answer<Skipped> skip(String reader, String stream, String from) throws ClientException {
     return skip(reader, stream, from, false);
   }
 
-  /** Like {@link #skip}, also while the master cannot tell which append fails. */
+  /** Like {@link #skip}, also if the next append has not failed alone. */
   public Answer<Skipped> forceSkip(String reader, String stream, String from)
       throws ClientException {
     return skip(reader, stream, from, true);

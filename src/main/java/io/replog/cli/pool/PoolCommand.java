@@ -131,7 +131,8 @@ public final class PoolCommand extends ReplogCommand {
 
   @Command(
       name = "skip",
-      description = "Moves a reader past the next append of one stream, and prints that append.")
+      description =
+          "Moves a reader past the append that fails in one stream, and prints that append.")
   static final class Skip extends PoolSubcommand {
     @Parameters(paramLabel = "STREAM", description = "Such as orders/7.")
     private String name = "";
@@ -149,7 +150,7 @@ public final class PoolCommand extends ReplogCommand {
 
     @Option(
         names = "--force",
-        description = "Skip also while the master cannot tell which append fails.")
+        description = "Skip also an append that has not failed alone, such as one whose job hangs.")
     private boolean force;
 
     @Override

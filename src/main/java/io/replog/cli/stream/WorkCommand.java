@@ -82,8 +82,10 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
   @Option(
       names = "--limit",
       paramLabel = "N",
-      description = "The most appends in a page. Default: 100.")
-  private int limit = Claim.Options.DEFAULT.limit();
+      description =
+          "The most appends in a page. Above 1, the command must handle all of its input. Default:"
+              + " 1.")
+  private int limit = 1;
 
   @Option(
       names = "--time-limit",

@@ -48,8 +48,8 @@ final class Lease {
   /** The cause of the last failure. */
   String error = "";
 
-  /** Whether the page of the last failure had only one append. */
-  boolean hasFailedAlone;
+  /** The number of appends up to the end of the last failed page, if it had one append; else 0. */
+  long failedAloneUntil;
 
   /** When the first attempt at this position began. */
   long firstNanos;

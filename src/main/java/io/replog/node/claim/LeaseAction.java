@@ -29,7 +29,7 @@ public sealed interface LeaseAction {
   /**
    * Stores the position after the next append, if the position is still {@code from}.
    *
-   * @param isForced whether to skip also while the master cannot tell which append fails
+   * @param isForced whether to skip also an append that has not failed alone
    * @param token name of the client's token, null if clients need none
    * @param readers reads the log to check the new position
    */

@@ -22,11 +22,11 @@ record LeaseActions(Node node, NodeLoop loop, Leases leases, ClaimLimits limits)
   /** How long a skip waits for a majority. */
   private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
 
-  private static final String CAUSE_UNKNOWN =
-      "the master cannot tell yet which append fails, so the next one may be good. After a failure"
-          + " it hands out one append at a time: let the workers run until one has failed alone. To"
-          + " skip the next append anyway, add --force to the command, or \"force\":true to the"
-          + " body";
+  private static final String MAY_BE_GOOD =
+      "the next append has not failed alone, so it may be a good one. After a failure, the master"
+          + " hands out one append at a time: let the workers run until one has failed. To skip the"
+          + " next append anyway, for example because its job hangs, add --force to the command, or"
+          + " \"force\":true to the body";
 
   void run(String reader, String name, LeaseAction action, Consumer<Outcome> onOutcome) {
     switch (action) {
@@ -99,7 +99,8 @@ record LeaseActions(Node node, NodeLoop loop, Leases leases, ClaimLimits limits)
       onOutcome.accept(conflict("the reader is at the stream's end, and has nothing to skip"));
       return;
     }
-    boolean mayBeGood = !skip.isForced() && mayBeGood(leases.find(reader, row.name()), row, reader);
+    Lease lease = leases.find(reader, row.name());
+    long failedAloneUntil = lease == null ? 0 : lease.failedAloneUntil;
     var _ =
         skip.pages()
             .read(row.forReads(), position, true)
@@ -109,8 +110,8 @@ record LeaseActions(Node node, NodeLoop loop, Leases leases, ClaimLimits limits)
                         () -> {
                           if (failure != null) {
                             onOutcome.accept(new Claim.Unreadable(failure));
-                          } else if (mayBeGood && !page.isGone() && page.next() != null) {
-                            onOutcome.accept(conflict(CAUSE_UNKNOWN));
+                          } else if (!skip.isForced() && mayBeGood(page, failedAloneUntil)) {
+                            onOutcome.accept(conflict(MAY_BE_GOOD));
                           } else {
                             store(reader, row.name(), page.next(), skip, onOutcome);
                           }
@@ -118,13 +119,12 @@ record LeaseActions(Node node, NodeLoop loop, Leases leases, ClaimLimits limits)
   }
 
   /**
-   * Without a known failure, such as after a takeover, any append that waits may be the bad one.
+   * Returns whether a page of one append has data that has not failed alone. The position does not
+   * tell which append that is, because a cap moves the append that follows the beginning.
    */
-  private static boolean mayBeGood(@Nullable Lease lease, StreamRow row, String reader) {
-    if (lease != null && (lease.isFailing() || lease.isIsolated())) {
-      return !lease.hasFailedAlone;
-    }
-    return Math.max(row.position(reader).n(), row.floor().n()) + 1 < row.end().n();
+  private static boolean mayBeGood(Claim.Extent page, long failedAloneUntil) {
+    Offset next = page.next();
+    return !page.isGone() && next != null && next.n() != failedAloneUntil;
   }
 
   private void store(

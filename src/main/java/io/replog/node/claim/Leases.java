@@ -103,7 +103,7 @@ final class Leases {
     Lease earlier = find(reader, row.name());
     if (earlier != null) {
       lease.failures = earlier.failures;
-      lease.hasFailedAlone = earlier.hasFailedAlone;
+      lease.failedAloneUntil = earlier.failedAloneUntil;
       lease.firstNanos = earlier.firstNanos;
       lease.isGone = earlier.isGone;
       lease.isolatedUntil = earlier.isolatedUntil;
@@ -222,7 +222,7 @@ final class Leases {
   private void countFailure(Lease lease, String error) {
     long to = requireNonNull(lease.id).to();
     lease.failures++;
-    lease.hasFailedAlone = lease.isSingle || to == lease.pageFrom + 1;
+    lease.failedAloneUntil = lease.isSingle || to == lease.pageFrom + 1 ? to : 0;
     lease.isolatedUntil = Math.max(lease.isolatedUntil, to);
     setError(lease, cut(error, errorChars < MAX_ERROR_CHARS ? ERROR_BYTES : ERROR_BYTES / 10));
   }

@@ -198,7 +198,7 @@ final class Pool {
         state,
         lease.failures + (isRunning ? 1 : 0),
         lease.isFailing() ? lease.error : null,
-        lease.hasFailedAlone,
+        lease.failedAloneUntil > 0,
         NANOSECONDS.toMillis(now - Math.min(backlog.sinceNanos(row.name(), now), lease.firstNanos)),
         lease.state == Lease.State.PAUSED
             ? NANOSECONDS.toMillis(Math.max(0, lease.pauseEndNanos - now))

@@ -108,17 +108,35 @@ class LeaseRouteTest {
 
     Answer refused = at("skip", "-1");
     assertThat(refused.problem()).isEqualTo("conflict");
-    assertThat(refused.body()).contains("cannot tell yet which append fails", "--force");
+    assertThat(refused.body()).contains("has not failed alone", "--force");
     first().containsEntry("from", "-1");
     assertThat(api.post(LEASE, "{\"action\":\"skip\",\"from\":\"-1\",\"force\":true}").json())
         .contains(entry("messages", List.of("book")), entry("next", book));
   }
 
   @Test
-  void theOnlyAppendThatWaitsIsSkippedWithoutAFailure() {
-    String end = streams.append("orders/7", "\"unwanted\"");
+  void aSecondSkipLeavesTheGoodLastAppend() {
+    String bad = streams.append("orders/7", "\"bad\"");
+    act("fail", claim(), "");
+    streams.append("orders/7", "\"lamp\"");
+    assertThat(at("skip", "-1").json()).containsEntry("next", bad);
 
-    assertThat(at("skip", "-1").json()).containsEntry("next", end);
+    assertThat(at("skip", bad).problem()).as("while it waits").isEqualTo("conflict");
+    assertThat(claim().json()).containsEntry("messages", List.of("lamp"));
+    assertThat(at("skip", bad).problem()).as("while it runs").isEqualTo("conflict");
+    first().containsEntry("from", bad);
+  }
+
+  @Test
+  void aSkipAtTheBeginningIsRefusedOnceACapHasTakenTheFailedAppend() {
+    streams.delete("orders/7");
+    streams.create(
+        "orders/7", new StreamSettings("text/plain", null, null, false, null, new Caps(1, 0, 0)));
+    streams.append("orders/7", "bad");
+    act("fail", claim(), "");
+    streams.append("orders/7", "good");
+
+    assertThat(at("skip", "-1").body()).contains("409", "has not failed alone");
   }
 
   @Test

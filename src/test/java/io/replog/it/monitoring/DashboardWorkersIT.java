@@ -149,6 +149,7 @@ class DashboardWorkersIT {
   void aSkipAfterAWorkerHasMovedOnSkipsNothing() {
     write("jobs/1", "\"first\"");
     Json first = claim("runner", "jobs/");
+    lease("runner", "jobs/1", Map.of("action", "fail", "lease", first.text("lease"))).expect(204);
     open(cluster.secondary(0).url(), "?view=workers&reader=runner&prefix=jobs/&stream=jobs/1");
     assertThat(page.locator("#job .content")).hasText("\"first\"");
     page.locator("#skip").click();

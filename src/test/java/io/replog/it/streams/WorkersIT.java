@@ -143,6 +143,18 @@ class WorkersIT {
 
   @Test
   @Order(1)
+  void aProgramThatReadsOneLineHandlesEveryWaitingAppend() throws Exception {
+    append("line/1", 1, 2, 3);
+    String script = "read -r order; echo $order >> \"$0/done\"";
+    ReplogProcess worker = worker("line/", "1h", "" + master.url(), script);
+
+    eventually(() -> isDrained("line/"));
+    worker.stop();
+    assertThat(lines("done")).containsExactly("1", "2", "3");
+  }
+
+  @Test
+  @Order(1)
   void theRecipesHoldBackOnlyTheBadOrderCutAndDelete() throws Exception {
     assumeTrue(
         Files.exists(PrintedPrograms.LIBRARIES), "src/build/outside-clients found no Node.js");
@@ -292,7 +304,7 @@ class WorkersIT {
   void threeWorkersHandleEachEventOnceAndAfterKillsRepeatOnlyPagesInProgress() throws Exception {
     String urls = master.url() + "," + standby.url();
     List<ReplogProcess> workers =
-        Stream.generate(() -> worker("orders/", "10m", urls, RECORD)).limit(3).toList();
+        Stream.generate(() -> worker("orders/", "10m --limit 100", urls, RECORD)).limit(3).toList();
     appendToEach("orders/", 0, 5);
     appendToEach("orders/", 5, 10);
     eventually(() -> isDrained("orders/"));
@@ -331,7 +343,9 @@ class WorkersIT {
     Path away = Files.createFile(directory.resolve("away"));
     String urls = master.url() + "," + standby.url();
     List<ReplogProcess> workers =
-        Stream.generate(() -> worker("ship/", "3s --backoff", urls, SHIP)).limit(3).toList();
+        Stream.generate(() -> worker("ship/", "3s --backoff --limit 100", urls, SHIP))
+            .limit(3)
+            .toList();
     appendToEach("ship/", 0, 2);
     eventually(() -> pool("pool", "ship/").failing() > STREAMS / 20);
     Files.delete(away);

@@ -16,7 +16,11 @@ import java.util.Set;
 /** Derives the leases of each master from its answers alone, and checks each further answer. */
 final class ClaimLeaseModel {
   /** A page that a worker has got. */
-  record Job(Reading key, long from, long to, String id, Duration length, int attempt) {}
+  record Job(Reading key, long from, long to, String id, Duration length, int attempt) {
+    boolean isSingle() {
+      return to <= from + 1;
+    }
+  }
 
   private record Place(Node master, long epoch, Reading key) {}
 
@@ -29,6 +33,7 @@ final class ClaimLeaseModel {
     boolean isRunning;
     boolean isRenewed;
     boolean isReportedAsFailed;
+    boolean hasFailedAlone;
 
     /** The earliest end of the lease, or of the pause after it. */
     long untilNanos;
@@ -44,7 +49,7 @@ final class ClaimLeaseModel {
           last.isRunning && last.isRenewed ? "C7" : "C3",
           "%s leases %s during the lease or the pause of %s".formatted(master.id(), job, last.job));
     }
-    if (last != null && (last.isRunning || last.isReportedAsFailed) && job.to() > job.from() + 1) {
+    if (last != null && (last.isRunning || last.isReportedAsFailed) && !job.isSingle()) {
       throw new Violation(
           "C9", "%s leases %s after the failure of %s".formatted(master.id(), job, last.job));
     }
@@ -79,6 +84,7 @@ final class ClaimLeaseModel {
     lease.untilNanos = now(master) + (lease.isRunning ? job.length().toNanos() : 0);
     if (action instanceof LeaseAction.Fail(_, _, Duration pause)) {
       lease.isReportedAsFailed = true;
+      lease.hasFailedAlone = job.isSingle();
       Duration doubled = Duration.ofSeconds(Math.min(300, 1L << lease.failures++));
       lease.untilNanos += (pause == null ? doubled : pause).toNanos();
     }
@@ -103,15 +109,12 @@ final class ClaimLeaseModel {
     }
   }
 
-  /** Returns whether a worker has failed the newest page, and that had several appends. */
-  boolean hasFailedWithOthers(SimNode master, Reading key) {
+  /** Returns false unless a page with only the next append has failed, or may have run out. */
+  boolean mayHaveFailedAlone(SimNode master, Reading key) {
     Newest lease = newest.get(new Place(master.node(), master.activeEpoch(), key));
-    return lease != null && lease.isReportedAsFailed && lease.job.to() > lease.job.from() + 1;
-  }
-
-  /** Returns whether this master has given no page at the position to a worker. */
-  boolean hasLeasedNothing(SimNode master, Reading key) {
-    return !newest.containsKey(new Place(master.node(), master.activeEpoch(), key));
+    return lease != null
+        && (lease.hasFailedAlone
+            || (lease.isRunning && now(master) >= lease.untilNanos && lease.job.isSingle()));
   }
 
   /** The position has changed in a node's table, or the stream is deleted. */
@@ -137,7 +140,10 @@ final class ClaimLeaseModel {
   /** An earlier lease that no worker has ended has expired, which is a failure. */
   private Newest begin(SimNode master, Job job) {
     Newest lease = newest.computeIfAbsent(place(master, job), _ -> new Newest());
-    lease.failures += lease.isRunning ? 1 : 0;
+    if (lease.isRunning) {
+      lease.failures++;
+      lease.hasFailedAlone = lease.job.isSingle();
+    }
     lease.job = job;
     lease.isRunning = true;
     lease.isRenewed = false;

@@ -219,10 +219,7 @@ public final class ClaimRun {
         (row, position, isSingle) -> {
           Reading key = new Reading(reader, name, row.id());
           checks.handled(key, from, from.n() + 1);
-          boolean hasSeveral = Math.max(from.n(), row.floor().n()) + 1 < row.end().n();
-          mayBeGood.set(
-              leases.hasFailedWithOthers(master, key)
-                  || (hasSeveral && leases.hasLeasedNothing(master, key)));
+          mayBeGood.set(!leases.mayHaveFailedAlone(master, key));
           return new Page(master).read(row, position, isSingle);
         };
     if (master.up()) {

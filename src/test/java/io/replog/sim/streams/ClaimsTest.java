@@ -160,13 +160,13 @@ class ClaimsTest {
     var _ = claims.claim(claim, _ -> {});
     scenario.pass(Duration.ofSeconds(2));
     assertThat(view("o/").behind().getFirst().error()).startsWith("the lease has ended");
-    assertThat(skip(Offset.BEGINNING, pages)).asString().contains("cannot tell yet");
+    assertThat(skip(Offset.BEGINNING, pages)).asString().contains("has not failed alone");
 
     var _ = claims.claim(claim, _ -> {});
     scenario.pass(Duration.ofMillis(100));
     var finish = new StreamRequest.StoreReader("reader", ends.getFirst(), null);
     write(new StreamRequest("o/a", finish, null, null));
-    assertThat(skip(ends.getFirst(), pages)).asString().contains("cannot tell yet");
+    assertThat(skip(ends.getFirst(), pages)).asString().contains("has not failed alone");
 
     var _ = claims.claim(claim, _ -> {});
     scenario.pass(Duration.ofSeconds(2));

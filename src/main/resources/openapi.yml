@@ -25,7 +25,9 @@ security:
 tags:
   - name: log
   - name: streams
-    description: Named streams, by the Durable Streams protocol. These routes ignore unknown parameters.
+    description: >-
+      Named streams, by the Durable Streams protocol. These routes ignore unknown parameters. A write gets 400 for a
+      header or parameter of replog that it would not apply, such as Idempotency-Key, w=all or offset.
   - name: cluster
   - name: nodes
     description: >-
@@ -891,14 +893,14 @@ paths:
       operationId: setLifetime
       summary: Change when a stream expires
       description: >-
-        Needs the role append, and exactly one of Stream-TTL and Stream-Expires-At. A TTL begins anew.
+        Needs the role append, and exactly one of Stream-TTL and Stream-Expires-At. A TTL begins anew. A time in the past gets 400.
         It works on a closed stream too. Forks keep their own lifetimes.
       parameters:
         - {$ref: "#/components/parameters/StreamName"}
         - name: Stream-TTL
           in: header
           description: The stream expires after this many seconds without a read or a write
-          schema: {type: integer, format: int64, minimum: 0, maximum: 3153600000}
+          schema: {type: integer, format: int64, minimum: 1, maximum: 3153600000}
           example: 86400
         - {name: Stream-Expires-At, in: header, description: A time as in RFC 3339, schema: {type: string}}
         - &lifetimeIfMatch {name: If-Match, in: header, description: The offset at which the stream must end, schema: {type: string}}

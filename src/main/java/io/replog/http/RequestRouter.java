@@ -26,6 +26,7 @@ import io.replog.http.route.Permission;
 import io.replog.http.route.Route;
 import io.replog.http.route.Route.Handler;
 import io.replog.http.route.RouteLookup;
+import io.replog.http.route.StorageOptions;
 import io.replog.http.settings.AllowedHosts;
 import io.replog.http.stream.ReadExchange;
 import io.replog.http.stream.StreamReads;
@@ -114,6 +115,9 @@ final class RequestRouter implements Exchange.Router {
     }
     if (problem == null && isKnown) {
       problem = cluster.rejection(request);
+    }
+    if (problem == null && isKnown) {
+      problem = StorageOptions.rejection(request, route);
     }
     if (problem != null) {
       return Exchange.rejected(request, problem.response());

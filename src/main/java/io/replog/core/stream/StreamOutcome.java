@@ -70,7 +70,10 @@ public sealed interface StreamOutcome {
   /** The source of the fork does not exist. */
   record SourceNotFound(String source) implements StreamOutcome {}
 
-  /** A new epoch does not begin with 0, or an offset or a fork's body does not fit the stream. */
+  /**
+   * A new epoch does not begin with 0, a lifetime is over, or an offset, a setting or a fork's body
+   * does not fit the stream.
+   */
   record Invalid(String why) implements StreamOutcome {}
 
   /**

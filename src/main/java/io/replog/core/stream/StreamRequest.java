@@ -76,7 +76,8 @@ public record StreamRequest(
       @Nullable Producer producer,
       @Nullable String seq,
       @Nullable Offset ifMatch,
-      @Nullable TextForms text)
+      @Nullable TextForms text,
+      StatedSettings stated)
       implements Action {
     public Append {
       if (body.isEmpty() ? !close : contentType == null) {
@@ -92,7 +93,7 @@ public record StreamRequest(
         @Nullable Producer producer,
         @Nullable String seq,
         @Nullable Offset ifMatch) {
-      this(contentType, body, close, producer, seq, ifMatch, null);
+      this(contentType, body, close, producer, seq, ifMatch, null, StatedSettings.NONE);
     }
 
     /** Appends wherever the stream ends. */
@@ -148,6 +149,12 @@ public record StreamRequest(
       if (ttlSeconds != null && expiresAtMillis != null) {
         throw new IllegalArgumentException("a stream has a TTL or a time of expiry, not both");
       }
+    }
+
+    /** Returns whether this lifetime would delete the stream at once. */
+    public boolean isOver(long wallMillis) {
+      return (ttlSeconds != null && ttlSeconds == 0)
+          || (expiresAtMillis != null && expiresAtMillis <= wallMillis);
     }
   }
 

@@ -283,7 +283,8 @@ public record StreamRules(
   }
 
   /**
-   * Checks closure, content type, producer, {@code If-Match} and {@code Stream-Seq}, in this order.
+   * Checks closure, content type, producer, {@code If-Match}, {@code Stream-Seq} and the stated
+   * settings, in this order.
    */
   private Decision append(StreamRow row, Append append) {
     Producer producer = append.producer();
@@ -324,6 +325,10 @@ public record StreamRules(
     String seq = append.seq();
     if (seq != null && row.seq() != null && !isAbove(seq, row.seq())) {
       return new Answer(new StreamOutcome.StaleSeq(row.seq()));
+    }
+    String conflict = append.stated().conflictWith(row.settings());
+    if (conflict != null) {
+      return new Answer(new StreamOutcome.Invalid(conflict));
     }
     StreamFrame frame = new StreamFrame(nextSequence);
     RowChange change = new RowChange(append.close(), producer, seq, used(row.settings()), null);

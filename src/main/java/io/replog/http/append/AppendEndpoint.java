@@ -129,7 +129,14 @@ public final class AppendEndpoint {
     if (full != null) {
       metrics.recordShed();
       if (isOfStream) {
-        new StreamWrite(node, request.method(), path, headers, caller, connection, readers)
+        new StreamWrite(
+                node,
+                request.method(),
+                StreamTarget.of(route, path),
+                headers,
+                caller,
+                connection,
+                readers)
             .onFailed(renewals);
       }
       throw new ProblemException(Problem.overloaded(full.limit()));
@@ -137,8 +144,16 @@ public final class AppendEndpoint {
 
     Forwarder.rejectIfPartitioned(headers, node.faults());
     if (isOfStream) { // the role append may also read a fork's source
+      StreamRequestReader.checkQuery(request.uri());
       var write =
-          new StreamWrite(node, request.method(), path, headers, caller, connection, readers);
+          new StreamWrite(
+              node,
+              request.method(),
+              StreamTarget.of(route, path),
+              headers,
+              caller,
+              connection,
+              readers);
       var body = bodies.collector(request, route.maxBodyBytes(), !StreamInput.isJson(headers));
       return new AppendExchange<>(this, write, request, headers, caller, connection, body);
     }

@@ -9,6 +9,7 @@ import io.replog.core.stream.Caps;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.Producer;
 import io.replog.core.stream.RowChange;
+import io.replog.core.stream.StatedSettings;
 import io.replog.core.stream.StreamBody;
 import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRequest.Action;
@@ -18,10 +19,12 @@ import io.replog.core.stream.TextForms;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.CapHeaders;
 import io.replog.http.request.ContentType;
+import io.replog.http.request.QueryParameters;
 import io.replog.http.request.StreamPath;
 import io.replog.text.Mark;
 import java.time.DateTimeException;
 import java.time.OffsetDateTime;
+import java.time.ZoneOffset;
 import java.util.List;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -65,6 +68,9 @@ final class StreamRequestReader {
           FORK_OFFSET,
           FORK_SUB_OFFSET);
 
+  private static final List<String> FOREIGN_PARAMETERS =
+      List.of("w", "expectedSequence", "body", "import", "offset", "before", "last", "limit");
+
   /** The largest whole number that JavaScript keeps exactly. */
   private static final long MAX_NUMBER = (1L << 53) - 1;
 
@@ -87,50 +93,46 @@ final class StreamRequestReader {
    * Parses a request.
    *
    * @param method PUT, POST or DELETE
-   * @param readerName the reader whose position the request changes; null if it changes the stream
    * @throws ProblemException 400, if the request is not valid
    */
-  static Action read(
-      HttpMethod method, @Nullable String readerName, HttpHeaders headers, byte[] body) {
+  static Action read(HttpMethod method, StreamTarget target, HttpHeaders headers, byte[] body) {
     var reader = new StreamRequestReader(headers);
-    if (readerName != null) {
-      Offset offset = method.equals(HttpMethod.PUT) ? offsetIn(body) : null;
-      return new StreamRequest.StoreReader(readerName, offset, reader.ifMatch());
-    }
-    if (headers.contains(HttpHeaders.IF_MATCH) && method.equals(HttpMethod.PUT)) {
-      throw ProblemException.invalid(
-          "If-Match is a condition of POST and DELETE; a PUT never changes a stream that exists");
-    }
+    boolean isPut = method.equals(HttpMethod.PUT);
     try {
-      return switch (method.name()) {
-        case "PUT" -> reader.create(body);
-        case "POST" -> reader.append(body);
-        default -> new StreamRequest.Delete(reader.ifMatch());
+      return switch (target) {
+        case StreamTarget.Stream _ when isPut -> reader.create(body);
+        case StreamTarget.Stream _ when method.equals(HttpMethod.POST) -> reader.append(body);
+        case StreamTarget.Stream _ -> new StreamRequest.Delete(reader.ifMatch());
+        case StreamTarget.Start _ -> new StreamRequest.Cut(offsetIn(body));
+        case StreamTarget.Lifetime _ -> reader.lifetime(isPut);
+        case StreamTarget.Position(String name, _) ->
+            new StreamRequest.StoreReader(name, isPut ? offsetIn(body) : null, reader.ifMatch());
       };
     } catch (IllegalArgumentException e) { // the format's checks have messages for clients
       throw ProblemException.invalid(String.valueOf(e.getMessage()));
     }
   }
 
-  /** Parses the request of a cut, like {@link #read}. */
-  static Action readCut(HttpHeaders headers, byte[] body) {
-    if (headers.contains(HttpHeaders.IF_MATCH)) {
-      throw ProblemException.invalid(
-          "a cut takes no If-Match; the offset in its body fits only one stream");
+  /**
+   * Rejects the parameters of messages and of reads that would change what a write stores or
+   * deletes. The protocol makes a server ignore all others.
+   *
+   * @throws ProblemException 400
+   */
+  static void checkQuery(String target) {
+    if (target.indexOf('?') < 0) {
+      return;
     }
-    return new StreamRequest.Cut(offsetIn(body));
-  }
-
-  /** Parses the PUT or DELETE of a lifetime, like {@link #read}. */
-  static Action readLifetime(HttpMethod method, HttpHeaders headers) {
-    boolean hasExpiry = headers.contains(TTL) || headers.contains(EXPIRES_AT);
-    if (hasExpiry != method.equals(HttpMethod.PUT)) {
-      throw ProblemException.invalid(
-          "PUT needs the header %s or %s; DELETE takes neither, and ends the expiry"
-              .formatted(TTL, EXPIRES_AT));
+    for (String parameter : target.substring(target.indexOf('?') + 1).split("&", -1)) {
+      String name = QueryParameters.find(parameter.replaceFirst("=.*", ""), FOREIGN_PARAMETERS);
+      if (name != null && !parameter.matches("(?i)w=(1|majority)")) {
+        throw ProblemException.invalid(
+            ("a write to a stream does not apply the parameter \"%s\", and has changed nothing. It"
+                    + " always waits for a majority, takes its condition in If-Match, and deletes a"
+                    + " part of a stream only by PUT /v1/starts/NAME")
+                .formatted(name));
+      }
     }
-    var reader = new StreamRequestReader(headers);
-    return new StreamRequest.SetLifetime(reader.ttl(), reader.expiresAt(), reader.ifMatch());
   }
 
   static boolean isFork(HttpHeaders headers) {
@@ -139,15 +141,33 @@ final class StreamRequestReader {
 
   private Action create(byte[] bytes) {
     String type = contentType();
-    Long ttl = ttl();
-    Long expiresAt = expiresAt();
+    StatedSettings settings = settings();
+    if (!"*".equals(requireNonNullElse(header(HttpHeaders.IF_NONE_MATCH, String::strip), "*"))) {
+      throw ProblemException.invalid("If-None-Match must be *, or left out");
+    }
     return new StreamRequest.Create(
         type == null ? null : StreamInput.typeOfStream(type),
         type == null ? StreamBody.of(bytes, false) : StreamInput.firstBody(type, bytes),
         closes(),
-        ttl,
-        expiresAt,
+        settings.ttlSeconds(),
+        settings.expiresAtMillis(),
         fork(),
+        settings.trimmedWithLog(),
+        settings.caps());
+  }
+
+  private Action lifetime(boolean isPut) {
+    if (isPut && !headers.contains(TTL) && !headers.contains(EXPIRES_AT)) {
+      throw ProblemException.invalid(
+          "PUT needs the header %s or %s; DELETE ends the expiry".formatted(TTL, EXPIRES_AT));
+    }
+    return new StreamRequest.SetLifetime(ttl(), expiresAt(), ifMatch());
+  }
+
+  private StatedSettings settings() {
+    return new StatedSettings(
+        ttl(),
+        expiresAt(),
         header(RETENTION, StreamRequestReader::checkRetention) != null,
         new Caps(
             cap(CapHeaders.APPENDS, MAX_NUMBER),
@@ -176,7 +196,8 @@ final class StreamRequestReader {
         throw ProblemException.invalid(
             "the body is empty; send data, or close the stream with " + CLOSED + ": true");
       }
-      return new StreamRequest.Append(null, StreamBody.EMPTY, true, producer, seq, ifMatch());
+      return new StreamRequest.Append(
+          null, StreamBody.EMPTY, true, producer, seq, ifMatch(), null, settings());
     }
     String type = contentType();
     if (type == null) {
@@ -187,7 +208,7 @@ final class StreamRequestReader {
       throw ProblemException.invalid("the JSON array must have at least one element");
     }
     TextForms text = StreamInput.forms(type, bytes, body);
-    return new StreamRequest.Append(type, body, closes, producer, seq, ifMatch(), text);
+    return new StreamRequest.Append(type, body, closes, producer, seq, ifMatch(), text, settings());
   }
 
   private static Offset offsetIn(byte[] sent) {
@@ -296,13 +317,17 @@ final class StreamRequestReader {
   private static long millis(String time) {
     try {
       OffsetDateTime parsed = OffsetDateTime.parse(time.replace(' ', 'T'));
-      if (parsed.getYear() > 9999 || parsed.getYear() < 0) {
+      int yearInUtc = parsed.withOffsetSameInstant(ZoneOffset.UTC).getYear();
+      if (Math.max(parsed.getYear(), yearInUtc) > 9999 || parsed.getYear() < 0) {
         throw new DateTimeException("the year must have four digits");
       }
       return Math.max(0, parsed.toInstant().toEpochMilli());
     } catch (DateTimeException e) {
       throw new IllegalArgumentException(
-          EXPIRES_AT + " must be a time by RFC 3339, such as 2030-01-31T12:00:00Z", e);
+          EXPIRES_AT
+              + " must be a time by RFC 3339, such as 2030-01-31T12:00:00Z, and before the year"
+              + " 10000 in UTC",
+          e);
     }
   }
 

@@ -8,7 +8,6 @@ import io.replog.core.AppendOutcome;
 import io.replog.core.Refusal;
 import io.replog.core.stream.Receipt;
 import io.replog.core.stream.StreamBody;
-import io.replog.core.stream.StreamName;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.history.ReadExecutor;
@@ -17,7 +16,6 @@ import io.replog.http.append.AppendMetrics.Outcome;
 import io.replog.http.forward.ForwardedRequest;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
-import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
 import io.replog.node.api.Node;
 import io.replog.node.read.Renewals;
@@ -27,25 +25,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code PUT}, {@code POST} and {@code DELETE} of a named stream, its cuts, and the changes of its
- * lifetime and of its readers' positions. The protocol makes a server ignore unknown query
- * parameters, and these requests have no others.
+ * lifetime and of its readers' positions.
  */
 final class StreamWrite implements Write<StreamOutcome> {
   /** A valid header has 55 characters. A long one must not keep a standby from forwarding. */
   private static final int MAX_TRACEPARENT_LENGTH = 128;
 
   private final HttpMethod method;
-  private final String name;
-
-  /** Null unless the request changes a position. */
-  private final StreamPath.@Nullable Position position;
-
+  private final StreamTarget target;
   private final Node node;
   private final Caller caller;
   private final ReadExecutor readers;
   private final boolean isFork;
-  private final boolean isCut;
-  private final boolean isOfLifetime;
   private final boolean isOfProducer;
   private final boolean mustBeNew;
 
@@ -56,40 +47,34 @@ final class StreamWrite implements Write<StreamOutcome> {
 
   /**
    * @param readers reads the log for a fork or a position
-   * @throws ProblemException 400, if the name is not valid; 403, if it is outside the token's
-   *     prefix
+   * @throws ProblemException 403, if the stream is outside the token's prefix
    */
   StreamWrite(
       Node node,
       HttpMethod method,
-      String path,
+      StreamTarget target,
       HttpHeaders headers,
       Caller caller,
       ClientConnection connection,
       ReadExecutor readers) {
     this.node = node;
     this.method = method;
-    this.position = path.startsWith(StreamPath.READERS) ? StreamPath.position(path) : null;
-    this.isCut = path.startsWith(StreamPath.STARTS);
-    this.isOfLifetime = path.startsWith(StreamPath.LIFETIMES);
-    this.name =
-        position == null
-            ? StreamPath.name(
-                isCut || isOfLifetime ? StreamPath.PREFIX + path.substring(route().length()) : path)
-            : position.name();
-    RequestAuthenticator.requireReach(caller, name);
+    this.target = target;
+    RequestAuthenticator.requireReach(caller, target.name());
     this.caller = caller;
     this.readers = readers;
     this.isOfProducer = headers.contains(StreamRequestReader.PRODUCER_ID);
-    boolean creates = position == null && !isCut && !isOfLifetime && method.equals(HttpMethod.PUT);
+    boolean creates = target instanceof StreamTarget.Stream && method.equals(HttpMethod.PUT);
     this.isFork = creates && StreamRequestReader.isFork(headers);
     this.mustBeNew = creates && "*".equals(headers.get(HttpHeaders.IF_NONE_MATCH));
-    this.location = creates ? origin(headers, connection) + StreamPath.of(name) : null;
+    this.location = creates ? origin(headers, connection) + target.path() : null;
   }
 
   @Override
   public Parsed<StreamOutcome> parse(HttpHeaders headers, byte[] body, @Nullable String token) {
-    var request = new StreamRequest(name, action(headers, body), null, token);
+    var request =
+        new StreamRequest(
+            target.name(), StreamRequestReader.read(method, target, headers, body), null, token);
     if (request.action() instanceof StreamRequest.Create create && create.fork() != null) {
       RequestAuthenticator.requireReach(caller, create.fork().source());
     }
@@ -103,16 +88,6 @@ final class StreamWrite implements Write<StreamOutcome> {
         () -> forwarded(headers, body));
   }
 
-  private StreamRequest.Action action(HttpHeaders headers, byte[] body) {
-    if (isCut) {
-      return StreamRequestReader.readCut(headers, body);
-    }
-    return isOfLifetime
-        ? StreamRequestReader.readLifetime(method, headers)
-        : StreamRequestReader.read(
-            method, position == null ? null : position.reader(), headers, body);
-  }
-
   private ForwardedRequest forwarded(HttpHeaders headers, byte[] body) {
     var selected = ForwardedRequest.select(headers, StreamRequestReader.HEADERS);
     String parent = headers.get(AppendTraces.TRACEPARENT);
@@ -120,7 +95,7 @@ final class StreamWrite implements Write<StreamOutcome> {
       selected.set(AppendTraces.TRACEPARENT, parent);
     }
     return AppendTraces.withState(
-        new ForwardedRequest(method, path(), selected, body, null, true), headers);
+        new ForwardedRequest(method, target.path(), selected, body, null, true), headers);
   }
 
   @Override
@@ -147,7 +122,8 @@ final class StreamWrite implements Write<StreamOutcome> {
     MutableHttpResponse<?> response =
         isOfProducer && outcome instanceof StreamOutcome.Disabled
             ? StreamResponses.disabledForProducer()
-            : StreamResponses.of(name, outcome, hasData, position != null);
+            : StreamResponses.of(
+                target.name(), outcome, hasData, target instanceof StreamTarget.Position);
     if (outcome instanceof StreamOutcome.Appended appended && appended.producer() != null) {
       Receipt receipt =
           new Receipt(appended.streamId(), node.cluster().history(), appended.producer());
@@ -170,23 +146,16 @@ final class StreamWrite implements Write<StreamOutcome> {
 
   @Override
   public void onFailed(Renewals renewals) {
-    if (isOfLifetime || !method.equals(HttpMethod.DELETE)) {
-      renewals.renew(name);
+    if (target instanceof StreamTarget.Lifetime || !method.equals(HttpMethod.DELETE)) {
+      renewals.renew(target.name());
     }
   }
 
   @Override
   public boolean mayBeOvertaken() {
-    return isFork || isCut || position != null;
-  }
-
-  private String path() {
-    return position == null ? route() + StreamName.toPath(name) : position.path();
-  }
-
-  /** Returns the part of the path before the name, unless the request changes a position. */
-  private String route() {
-    return isCut ? StreamPath.STARTS : isOfLifetime ? StreamPath.LIFETIMES : StreamPath.PREFIX;
+    return isFork
+        || target instanceof StreamTarget.Start
+        || target instanceof StreamTarget.Position;
   }
 
   /** Returns the scheme and the host that the client has used; empty if it has named no host. */

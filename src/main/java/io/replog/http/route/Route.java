@@ -1,6 +1,9 @@
 package io.replog.http.route;
 
 import io.replog.http.request.BodyCollector;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,6 +14,7 @@ import org.jspecify.annotations.Nullable;
  * @param mediaType the type of the request's body; null matches every type
  * @param maxBodyBytes 0 if the route takes no body
  * @param mayShowLog whether the node must break off the response when its token is revoked
+ * @param options the headers that the route applies; all of them for a route that changes nothing
  */
 public record Route(
     String method,
@@ -21,7 +25,8 @@ public record Route(
     Handler handler,
     int maxBodyBytes,
     Reach reach,
-    boolean mayShowLog) {
+    boolean mayShowLog,
+    Set<StorageOptions> options) {
 
   /** Who answers the requests of a route. */
   public enum Handler {
@@ -64,32 +69,88 @@ public record Route(
         Handler.CONTROLLER,
         maxBodyBytes,
         Reach.NONE,
-        mayShowLog);
+        mayShowLog,
+        method.equals("GET") ? StorageOptions.all() : Set.of());
   }
 
   Route ofType(String mediaType) {
     return new Route(
-        method, path, mediaType, permission, label, handler, maxBodyBytes, reach, mayShowLog);
+        method,
+        path,
+        mediaType,
+        permission,
+        label,
+        handler,
+        maxBodyBytes,
+        reach,
+        mayShowLog,
+        options);
   }
 
   Route by(Handler handler) {
     return new Route(
-        method, path, mediaType, permission, label, handler, maxBodyBytes, reach, mayShowLog);
+        method,
+        path,
+        mediaType,
+        permission,
+        label,
+        handler,
+        maxBodyBytes,
+        reach,
+        mayShowLog,
+        options);
   }
 
   Route withBody(int maxBodyBytes) {
     return new Route(
-        method, path, mediaType, permission, label, handler, maxBodyBytes, reach, mayShowLog);
+        method,
+        path,
+        mediaType,
+        permission,
+        label,
+        handler,
+        maxBodyBytes,
+        reach,
+        mayShowLog,
+        options);
   }
 
   Route with(Reach reach) {
     return new Route(
-        method, path, mediaType, permission, label, handler, maxBodyBytes, reach, mayShowLog);
+        method,
+        path,
+        mediaType,
+        permission,
+        label,
+        handler,
+        maxBodyBytes,
+        reach,
+        mayShowLog,
+        options);
   }
 
   Route showingNoLog() {
     return new Route(
-        method, path, mediaType, permission, label, handler, maxBodyBytes, reach, false);
+        method, path, mediaType, permission, label, handler, maxBodyBytes, reach, false, options);
+  }
+
+  Route taking(StorageOptions... taken) {
+    return new Route(
+        method,
+        path,
+        mediaType,
+        permission,
+        label,
+        handler,
+        maxBodyBytes,
+        reach,
+        mayShowLog,
+        EnumSet.copyOf(List.of(taken)));
+  }
+
+  /** Returns this route for requests that change nothing, whatever their method. */
+  Route changingNothing() {
+    return taking(StorageOptions.values());
   }
 
   public String name() {

@@ -45,7 +45,8 @@ public final class RouteLookup {
       return route;
     }
     String method = asked(request.method().name());
-    return Route.route(method, "", Permission.OPERATE, nearestLabel(method, path));
+    return Route.route(method, "", Permission.OPERATE, nearestLabel(method, path))
+        .changingNothing();
   }
 
   /** Returns whether a request has a row, and spells its path as that row does. */

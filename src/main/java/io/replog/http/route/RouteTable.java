@@ -9,6 +9,14 @@ import static io.replog.http.route.Permission.OPERATE;
 import static io.replog.http.route.Permission.RAW;
 import static io.replog.http.route.Permission.READ;
 import static io.replog.http.route.Route.route;
+import static io.replog.http.route.StorageOptions.CLOSE;
+import static io.replog.http.route.StorageOptions.EXPIRY;
+import static io.replog.http.route.StorageOptions.FORK;
+import static io.replog.http.route.StorageOptions.IF_MATCH;
+import static io.replog.http.route.StorageOptions.IF_NONE_MATCH;
+import static io.replog.http.route.StorageOptions.KEY;
+import static io.replog.http.route.StorageOptions.LIMITS;
+import static io.replog.http.route.StorageOptions.PRODUCER;
 
 import io.replog.http.request.BodyCollector;
 import io.replog.http.route.Route.Handler;
@@ -45,6 +53,7 @@ public final class RouteTable {
               .with(Reach.STREAM),
           route("POST", "/v1/poll", READ, Label.FOLLOW)
               .withBody(POLL_BYTES)
+              .changingNothing()
               .with(Reach.PREFIX_OR_SIGNED),
           route("GET", "/v1/streams", READ, Label.STATUS).with(Reach.PREFIX_OR_SIGNED),
           route("GET", "/v1/readers/{reader}/{name}", READ, Label.POSITION).with(Reach.POSITION),
@@ -69,23 +78,35 @@ public final class RouteTable {
           route("POST", "/nodes/{id}/v1/leases/{reader}/{name}", READ, Label.DASHBOARD)
               .withBody(LEASE_BYTES)
               .showingNoLog(),
-          write("PUT", "/v1/readers/{reader}/{name}", READ, Label.POSITION).with(Reach.POSITION),
-          write("DELETE", "/v1/readers/{reader}/{name}", READ, Label.POSITION).with(Reach.POSITION),
+          write("PUT", "/v1/readers/{reader}/{name}", READ, Label.POSITION)
+              .taking(IF_MATCH)
+              .with(Reach.POSITION),
+          write("DELETE", "/v1/readers/{reader}/{name}", READ, Label.POSITION)
+              .taking(IF_MATCH)
+              .with(Reach.POSITION),
           route("POST", "/v1/claims/{reader}", READ, Label.CLAIM).withBody(0).with(Reach.PREFIX),
           route("POST", "/v1/leases/{reader}/{name}", READ, Label.LEASE)
               .withBody(LEASE_BYTES)
               .with(Reach.PREFIX)
               .showingNoLog(),
-          write("POST", "/messages", APPEND, Label.APPEND),
-          write("POST", "/", APPEND, Label.APPEND),
-          write("PUT", "/v1/stream/{name}", APPEND, Label.STREAM_WRITE).with(Reach.STREAM),
-          write("POST", "/v1/stream/{name}", APPEND, Label.STREAM_WRITE).with(Reach.STREAM),
-          write("DELETE", "/v1/stream/{name}", APPEND, Label.STREAM_WRITE).with(Reach.STREAM),
+          write("POST", "/messages", APPEND, Label.APPEND).taking(KEY),
+          write("POST", "/", APPEND, Label.APPEND).taking(KEY),
+          write("PUT", "/v1/stream/{name}", APPEND, Label.STREAM_WRITE)
+              .taking(EXPIRY, LIMITS, CLOSE, FORK, IF_NONE_MATCH)
+              .with(Reach.STREAM),
+          write("POST", "/v1/stream/{name}", APPEND, Label.STREAM_WRITE)
+              .taking(PRODUCER, EXPIRY, LIMITS, CLOSE, IF_MATCH)
+              .with(Reach.STREAM),
+          write("DELETE", "/v1/stream/{name}", APPEND, Label.STREAM_WRITE)
+              .taking(IF_MATCH)
+              .with(Reach.STREAM),
           write("PUT", "/v1/starts/{name}", APPEND, Label.STREAM_WRITE).with(Reach.PREFIX),
           write("PUT", "/v1/lifetimes/{name}", APPEND, Label.STREAM_WRITE)
+              .taking(EXPIRY, IF_MATCH)
               .withBody(0)
               .with(Reach.PREFIX),
           write("DELETE", "/v1/lifetimes/{name}", APPEND, Label.STREAM_WRITE)
+              .taking(IF_MATCH)
               .withBody(0)
               .with(Reach.PREFIX),
           route("POST", "/secondaries", JOIN, Label.ADMIN),

@@ -43,6 +43,12 @@ import org.jspecify.annotations.Nullable;
 public final class StreamWrites {
   private static final WriteConcern MAJORITY = new WriteConcern.Majority();
 
+  private static final StreamOutcome LIFETIME_IS_OVER =
+      new StreamOutcome.Invalid(
+          "a TTL of 0 or a time in the past would delete the stream at once. To delete it, send"
+              + " DELETE /v1/stream/NAME; to keep it for ever, call keep, which is DELETE"
+              + " /v1/lifetimes/NAME");
+
   private static final Duration FENCE_PATIENCE = Duration.ofSeconds(10);
   private static final Duration FENCE_POLL = Duration.ofMillis(50);
 
@@ -239,6 +245,10 @@ public final class StreamWrites {
     int limit = context.config().appends().maxWaiting();
     if (!context.config().streams().enabled()) {
       return answerNow(new StreamOutcome.Disabled(), onResult);
+    }
+    if (request.action() instanceof SetLifetime lifetime
+        && lifetime.isOver(context.loop().currentTimeMillis())) {
+      return answerNow(LIFETIME_IS_OVER, onResult);
     }
     if (waiting() + log.waiting() >= limit) {
       return refuseNow(new Refusal.Overloaded(limit), onResult);

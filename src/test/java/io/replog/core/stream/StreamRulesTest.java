@@ -127,6 +127,37 @@ class StreamRulesTest {
   }
 
   @Test
+  void anAppendMayOnlyStateTheSettingsThatItsStreamHas() {
+    var caps = new Caps(5, 0, 0);
+    send(
+        "s",
+        new Create(StreamRequests.TEXT, StreamBody.EMPTY, false, 60L, null, null, false, caps));
+    int entries = log.size();
+
+    for (StatedSettings other :
+        List.of(
+            new StatedSettings(61L, null, false, Caps.NONE),
+            new StatedSettings(null, 60_000L, false, Caps.NONE),
+            new StatedSettings(null, null, true, Caps.NONE),
+            new StatedSettings(null, null, false, new Caps(6, 0, 0)),
+            new StatedSettings(null, null, false, new Caps(5, 1, 0)))) {
+      assertThat(send("s", stating(other))).isInstanceOf(StreamOutcome.Invalid.class);
+    }
+    assertThat(log).hasSize(entries);
+
+    var same = stating(new StatedSettings(60L, null, false, caps));
+    assertThat(send("s", same).toString()).contains("isDuplicate=false");
+    send("s", KEEP);
+    assertThat(send("s", same).toString()).contains("isDuplicate=true");
+  }
+
+  private static StreamRequest.Append stating(StatedSettings stated) {
+    var producer = new Producer("p", 0, 0);
+    return new StreamRequest.Append(
+        StreamRequests.TEXT, StreamRequests.body("a"), false, producer, null, null, null, stated);
+  }
+
+  @Test
   void aProducerWritesEachNumberOnceAndIsFencedByItsNextEpoch() {
     send("s", put(""));
 

@@ -153,7 +153,8 @@ class StreamWriteTest {
         bad("PUT", "s", "Stream-TTL must be a whole number", "Stream-TTL", "3153600001"),
         bad("PUT", "s", "must not be repeated", "Stream-TTL", "1", "Stream-TTL", "2"),
         bad("PUT", "s", "RFC 3339", "Stream-Expires-At", "tomorrow"),
-        bad("DELETE", "s", "DELETE takes neither", "Stream-TTL", "1"),
+        bad("PUT", "s", "year 10000", "Stream-Expires-At", "9999-12-31T23:59:59-18:00"),
+        bad("DELETE", "s", "does not apply the header Stream-TTL", "Stream-TTL", "1"),
         bad("DELETE", "s", "If-Match is not valid", "If-Match", "x"),
         bad("DELETE", "__ds/clock", "reserves"));
   }
@@ -199,6 +200,8 @@ class StreamWriteTest {
         bad("PUT", "s", "Stream-TTL must be", "Stream-TTL", "3153600001"),
         bad("PUT", "s", "RFC 3339", "Stream-Expires-At", "2030-01-31T12:00:00"),
         bad("PUT", "s", "RFC 3339", "Stream-Expires-At", "+999999999-01-31T12:00:00Z"),
+        bad("PUT", "s", "year 10000", "Stream-Expires-At", "9999-12-31T23:59:59-18:00"),
+        bad("PUT", "s", "If-None-Match must be *", "If-None-Match", END.toString()),
         bad("PUT", "s", "Stream-Forked-From is not valid", "Stream-Forked-From", "/messages"),
         bad("PUT", "s", "need Stream-Forked-From", "Stream-Fork-Offset", "-1"),
         bad("PUT", "s", "Stream-Fork-Offset is not valid", "Stream-Fork-Offset", "7"),

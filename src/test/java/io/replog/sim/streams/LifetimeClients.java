@@ -181,7 +181,8 @@ public final class LifetimeClients {
             outcome -> {
               if (outcome instanceof StreamOutcome.LifetimeSet) {
                 invariants.onAcknowledged(request);
-              } else if (outcome instanceof StreamOutcome.Failed(AppendOutcome.Refused _)) {
+              } else if (outcome instanceof StreamOutcome.Failed(AppendOutcome.Refused _)
+                  || outcome instanceof StreamOutcome.Invalid) {
                 invariants.onRefused(request);
               }
             },

@@ -17,6 +17,7 @@ import io.replog.node.read.IsolationWatch;
 import io.replog.sim.harness.Scenario;
 import io.replog.sim.harness.SimNode;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,6 +28,18 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LifetimeTest {
   private final Scenario run = new Scenario(2, 3);
   private final SimNode master = run.node("master-0");
+
+  @Test
+  void aLifetimeThatIsOverIsRefusedAndDeletesNothing() {
+    begin(null);
+    long inSeconds = (master.wallMillis() + 3_600_000) / 1000;
+    for (var over :
+        List.of(
+            lifetime(0L, null), lifetime(null, inSeconds), lifetime(null, master.wallMillis()))) {
+      assertThat(write(over).toString()).contains("Invalid", "DELETE /v1/stream/NAME", "keep");
+    }
+    assertLivesFor(60);
+  }
 
   @Test
   void aTimerOfTheOldLifetimeEndsNothing() {

@@ -87,6 +87,19 @@ record FrozenCluster(Path directory, Json expected) {
     assertEqual(messages(entries(node, 1, Long.MAX_VALUE)), messages(exported), "message", "key");
   }
 
+  /**
+   * A node that has just started knows only from its catalog that this reader has missed nothing.
+   */
+  void assertPassesGivenUpEntries(NodeApi node) {
+    if (expected.has("givenUpCursor")) {
+      String path = "/messages?limit=1&after=" + expected.text("givenUpCursor");
+      Json next =
+          Json.parse(
+              LongLivedData.read(node, path, "Accept", "application/x-ndjson").expect(200).body());
+      assertThat(next.number("sequence")).isEqualTo(firstSequence());
+    }
+  }
+
   /** Compares the streams and the readers' positions, with their offsets and settings. */
   void assertStreams(NodeApi node) throws IOException {
     for (Json read : expected.list("reads")) {

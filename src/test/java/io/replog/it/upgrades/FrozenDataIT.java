@@ -62,6 +62,7 @@ class FrozenDataIT {
     assertThat(master.cluster().text("clusterId")).isEqualTo(frozen.expected().text("clusterId"));
     master.append(Append.of("after the full stop").w("all")).expect(201);
     for (TestNode node : cluster.nodes()) {
+      frozen.assertPassesGivenUpEntries(node.api());
       frozen.assertEntries(node.api());
       frozen.assertStreams(node.api());
     }
@@ -70,6 +71,7 @@ class FrozenDataIT {
     master = compact(cluster);
     for (TestNode node : cluster.nodes()) {
       assertThat(node.data().resolve("state")).content().startsWith("format=2\n");
+      frozen.assertPassesGivenUpEntries(node.api());
       frozen.assertMessages(node.api());
       frozen.assertStreams(node.api());
     }

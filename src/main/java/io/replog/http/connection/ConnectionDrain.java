@@ -2,6 +2,8 @@ package io.replog.http.connection;
 
 import static java.util.Objects.requireNonNull;
 
+import io.micronaut.runtime.graceful.GracefulShutdownCapable;
+import io.micronaut.runtime.graceful.GracefulShutdownConfiguration;
 import io.netty.channel.Channel;
 import jakarta.inject.Singleton;
 import java.net.InetAddress;
@@ -9,7 +11,10 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,17 +23,22 @@ import org.jspecify.annotations.Nullable;
  * close} with a response. Thread-safe.
  */
 @Singleton
-public final class ConnectionDrain {
+public final class ConnectionDrain implements GracefulShutdownCapable {
   /** Longer than a relay runs. Later, a client may get its address. */
   private static final Duration RELAY_TIME = Duration.ofSeconds(30);
 
   private record Relay(InetAddress address, long endNanos) {}
 
+  private final Duration gracePeriod;
   private final Set<PipeliningHandler> open = ConcurrentHashMap.newKeySet();
   private volatile List<PipeliningHandler> earlier = List.of();
   private volatile boolean hasBegun;
   private volatile @Nullable Relay relay;
   private volatile @Nullable Channel listener;
+
+  public ConnectionDrain(GracefulShutdownConfiguration shutdown) {
+    gracePeriod = shutdown.getGracePeriod();
+  }
 
   /** Records the channel that accepts the server's connections. */
   public void onListening(Channel channel) {
@@ -74,6 +84,17 @@ public final class ConnectionDrain {
   /** Closes the connections from before {@link #begin}, each after its last response. */
   public void closeIdle() {
     earlier.forEach(one -> one.context().executor().execute(one::closeWhenIdle));
+  }
+
+  /**
+   * Resets the connections that are still open after the grace period of the server's stop. The
+   * framework would wait another 15 s for a client that sends or reads slowly.
+   */
+  @Override
+  public CompletionStage<?> shutdownGracefully() {
+    CompletableFuture.delayedExecutor(gracePeriod.toNanos(), TimeUnit.NANOSECONDS)
+        .execute(() -> open.forEach(one -> LingeringClose.abort(one.context().channel())));
+    return CompletableFuture.completedStage(null);
   }
 
   /** Returns whether every connection has had its last response. */

@@ -1754,11 +1754,11 @@ paths:
       parameters:
         - name: Replog-Version
           in: header
-          description: The caller's version of replog. The response names the secondary's in the same header
+          description: The caller's version of replog. A secondary refuses a link without it with 415. The response names the secondary's in the same header
           schema: {type: string}
         - name: Replog-Features
           in: header
-          description: A fixed list of words. A secondary refuses a link without all of them with 415, and names them in its response too
+          description: A fixed list of words, which the response has too. A node of 0.12.0 refuses a link without them
           schema: {type: string}
       requestBody:
         required: true
@@ -2324,16 +2324,16 @@ components:
       properties:
         clusterId: {type: [string, "null"]}
         node: {type: string}
-        version: {type: string, description: This node's version of replog. Absent on 0.11.0}
+        version: {type: string, description: This node's version of replog}
         links:
           type: array
-          description: The open links of a master to secondaries, or of a secondary to masters. Absent on 0.11.0
+          description: The open links of a master to secondaries, or of a secondary to masters
           items:
             type: object
-            required: [node]
+            required: [node, version]
             properties:
               node: {type: string}
-              version: {type: string, description: The peer's version of replog. Absent if the peer runs 0.11.0}
+              version: {type: string, description: The peer's version of replog}
             additionalProperties: false
         role: {type: string, enum: [MASTER, STANDBY, SECONDARY]}
         mode: {type: string, enum: [READ_WRITE, READ_ONLY]}

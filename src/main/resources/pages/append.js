@@ -115,7 +115,7 @@ async function send({ message, key, w, j, timeoutMs }) {
   return attempt;
 }
 
-/** Says why the form sends nothing. This module creates the element, because index.html may come from a node of 0.11.0. */
+/** Says why the form sends nothing. */
 const obstacle = h('p', { class: 'bad', id: 'append-obstacle', role: 'alert', hidden: true });
 
 function showObstacle(text) {

@@ -14,8 +14,7 @@ const WORDS = {
   UNHEALTHY: ['✕', 'does not answer', 'bad'],
   UNKNOWN: ['○', 'not known here', 'mute'],
 };
-// STATES and REASONS are exported for stuck.js of 0.11.0, which the page can get during an upgrade.
-export const STATES = {
+const STATES = {
   STREAMING: 'streaming',
   CATCHING_UP: 'catching up',
   RETRYING: 'retrying',
@@ -24,7 +23,7 @@ export const STATES = {
   OTHER_CLUSTER: 'of another cluster',
   DIVERGED: 'diverged',
 };
-export const REASONS = {
+const REASONS = {
   NO_QUORUM: 'no quorum',
   NOT_ACTIVE: 'not active',
   DISK_FULL: 'disk full',

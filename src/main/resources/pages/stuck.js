@@ -17,7 +17,7 @@ const LONGEST_TEXT = 2000;
 /** The kinds of problems that an injected fault of one of their nodes can cause. */
 const EFFECTS_OF_FAULTS = ['APPENDS_WAIT', 'STORES_NOTHING', 'NODE_SILENT', 'NODE_SICK', 'DISK_SPACE'];
 
-/** index.html lacks this element, because during an upgrade that file may come from a node of 0.11.0. */
+/** Explains each problem, above the view. */
 const panel = h('div', { class: 'problems', id: 'problems', hidden: true });
 
 let announced = 0;

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of the cluster as one node knows it. A value is null if that node does not know it.
  *
- * @param version the node's version of replog; null on 0.11.0
+ * @param version the node's version of replog
  * @param modeDetail why a master-capable node does not lead although no other master does, or why
  *     the active master refuses appends, as a text for users
  * @param nodes the secondaries
@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 public record ClusterView(
     @Nullable String clusterId,
     String node,
-    @Nullable String version,
+    String version,
     String role,
     @Nullable String mode,
     @Nullable String modeReason,
@@ -82,9 +82,9 @@ public record ClusterView(
   /**
    * An open link to another node.
    *
-   * @param version that node's version of replog; null if it runs 0.11.0
+   * @param version that node's version of replog
    */
-  public record Link(String node, @Nullable String version) {}
+  public record Link(String node, String version) {}
 
   /**
    * Why a node that answers cannot do its work.
@@ -120,7 +120,7 @@ public record ClusterView(
     return new ClusterView(
         answer.text("clusterId"),
         node,
-        answer.text("version"),
+        answer.text("version", "?"),
         role,
         answer.text("mode"),
         answer.text("modeReason"),
@@ -136,7 +136,7 @@ public record ClusterView(
                 new Quorum(one.number("copies"), one.number("majority"), one.number("available"))),
         answer.objects("nodes", ClusterView::nodeView),
         answer.objects("masters", ClusterView::nodeView),
-        answer.objects("links", one -> new Link(one.text("node", "?"), one.text("version"))),
+        answer.objects("links", one -> new Link(one.text("node", "?"), one.text("version", "?"))),
         answer.objects("atRisk", part -> AtRisk.of(part, "")),
         configuration == null
             ? List.of()

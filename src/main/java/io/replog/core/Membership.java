@@ -53,11 +53,6 @@ public record Membership(Configuration committed, @Nullable Configuration propos
     return inEach(c -> count(c, store) >= c.takeoverQuorum());
   }
 
-  /** Returns whether a configuration in force has a seat without a store. */
-  public boolean hasVacantSeat() {
-    return !inEach(c -> count(c, _ -> true) == c.seats().size());
-  }
-
   /**
    * The highest sequence that a majority of the copies has, in each configuration in force.
    *

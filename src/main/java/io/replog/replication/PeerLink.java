@@ -1,14 +1,12 @@
 package io.replog.replication;
 
-import org.jspecify.annotations.Nullable;
-
 /**
  * One end of an ordered, full-duplex stream of messages between a master or standby and a
  * secondary. After a failure, the link is closed and the node opens a new one.
  */
 public interface PeerLink {
-  /** Returns the version of replog that the peer has named; null for 0.11.0, which names none. */
-  @Nullable String peerVersion();
+  /** Returns the version of replog that the peer has named. */
+  String peerVersion();
 
   /**
    * Sends a message after all earlier ones. Never blocks. Does nothing if the link is closed; the

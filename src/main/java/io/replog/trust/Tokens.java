@@ -172,7 +172,7 @@ public final class Tokens {
           number, "streams= needs the beginning of names, without /v1/stream/ or *: streams=chat/");
     }
     if (MISTAKE.matcher(prefix).find() || (!isQuoted && LIST.matcher(prefix).find())) {
-      // version 0.11.0 accepts such a line, so it must not stop an upgraded node
+      // the previous version accepts such a line, so it must not stop an upgraded node
       LOG.warn(
           "the token {} reaches only names that begin with the whole text {} because streams= takes"
               + " one prefix, and no list or URL. Give each prefix a token of its own",

@@ -37,7 +37,7 @@ class StatusTest {
         JSON,
         """
         {"clusterId":"c1","node":"master-0","role":"MASTER","mode":"READ_ONLY",
-         "modeReason":"NO_QUORUM","epoch":3,"lastSequence":42,"committedSequence":40,
+         "version":"1.2.0","modeReason":"NO_QUORUM","epoch":3,"lastSequence":42,"committedSequence":40,
          "active":{"node":"master-0","url":"http://m:8080"},
          "quorum":{"copies":3,"majority":2,"available":1},
          "nodes":[{"node":"secondary-0","role":"SECONDARY","url":"http://s:8081",
@@ -55,7 +55,8 @@ class StatusTest {
             "master-0     MASTER     HEALTHY      42    0      3  -         http://m:8080",
             "secondary-0  SECONDARY  UNHEALTHY    40    2      -  RETRYING  http://s:8081",
             // never answered this master, so its log is unknown
-            "secondary-1  SECONDARY  UNHEALTHY     -    -      -  RETRYING  http://t:8081");
+            "secondary-1  SECONDARY  UNHEALTHY     -    -      -  RETRYING  http://t:8081",
+            "Version: 1.2.0 on all nodes that answer.");
   }
 
   @Test
@@ -79,7 +80,6 @@ class StatusTest {
           """
           "1.2.0" | "1.2.0" | Version: 1.2.0 on all nodes that answer.
           "1.3.0" | "1.2.0" | Version: 1.2.0 on m, t; 1.3.0 on s.
-          null    | null    | Version: 1.2.0 on m; not reported on s, t.
           """)
   void statusTakesEachVersionFromTheNodeOrElseFromItsLink(String own, String linked, String line) {
     node.answers(
@@ -234,7 +234,7 @@ class StatusTest {
     assertThat(replog("status")).isZero();
     assertThat(out.toString().lines().skip(3).limit(5).map(row -> row.split(" +", -1)[2]))
         .containsExactly("SICK", "SICK", "SICK", "HEALTHY", "SUSPECTED");
-    assertThat(out.toString().lines().skip(8))
+    assertThat(out.toString().lines().skip(9))
         .containsExactly(
             "m0 has had DISK_SLOW for 3 min: 300 ms.",
             "m1 has had DISK_FULL for 1 s: no room.",
@@ -279,7 +279,7 @@ class StatusTest {
                             : "  Remedy: as for \"its own\".",
                         "  See docs/README.md"))
             .toList();
-    assertThat(out.toString().lines().skip(6).toList()).isEqualTo(lines);
+    assertThat(out.toString().lines().skip(7).toList()).isEqualTo(lines);
   }
 
   @ParameterizedTest
@@ -481,7 +481,7 @@ class StatusTest {
             """
             {"clusterId":"c1","node":"master-0","role":"MASTER","mode":"READ_ONLY",
              "modeReason":"NO_QUORUM","epoch":1,"lastSequence":3,"committedSequence":2,
-             "active":{"node":"master-0","url":"http://m0:8080"},"masters":[
+             "version":"1.2.0","active":{"node":"master-0","url":"http://m0:8080"},"masters":[
              {"node":"master-1","url":"http://m1:8080","status":"UNHEALTHY"},
              {"node":"master-2","url":"http://m2:8080","status":"HEALTHY"}]}\
             """)
@@ -490,7 +490,8 @@ class StatusTest {
             200,
             JSON,
             """
-            {"node":"master-1","role":"MASTER","mode":"READ_WRITE","epoch":2,"lastSequence":9}\
+            {"node":"master-1","role":"MASTER","mode":"READ_WRITE","epoch":2,"lastSequence":9,
+             "version":"1.2.0"}\
             """)
         .answersTo("/nodes/master-2/cluster", 502, "application/problem+json", "{\"status\":502}");
     assertThat(replog("status")).isZero();
@@ -502,6 +503,7 @@ class StatusTest {
             "master-0  MASTER   HEALTHY       3    0      1  -      http://m0:8080",
             "master-1  MASTER   HEALTHY       9    -      2  -      http://m1:8080",
             "master-2  STANDBY  UNHEALTHY     -    -      -  -      http://m2:8080",
+            "Version: 1.2.0 on all nodes that answer.",
             "master-0 believes that it leads (epoch 1) and accepts no appends, but master-1 leads"
                 + " since epoch 2.",
             "Problem: master-2 does not answer.",
@@ -554,7 +556,7 @@ class StatusTest {
             "{\"node\":\"master-0\",\"role\":\"MASTER\",\"epoch\":1,\"lastSequence\":3}");
     assertThat(replog("status")).isZero();
     assertThat(out.toString().lines())
-        .hasSize(5)
+        .hasSize(6)
         .startsWith("cluster c1", "master-1 stands by, master-0 leads  committed 3")
         .contains("master-0  MASTER   HEALTHY     3    -      1  -      http://m0:8080");
   }
@@ -619,7 +621,7 @@ class StatusTest {
         """);
     assertThat(replog("status")).isZero();
     assertThat(out.toString().lines())
-        .hasSize(5)
+        .hasSize(6)
         .allSatisfy(line -> assertThat(line).hasSizeLessThanOrEqualTo(80));
   }
 
@@ -659,7 +661,7 @@ class StatusTest {
          {"without":["secondary-2"],"lost":[],"answered":0,"readOnly":false}]}\
         """);
     assertThat(replog("status")).isZero();
-    assertThat(out.toString().lines().skip(4))
+    assertThat(out.toString().lines().skip(5))
         .containsExactly(
             "If master-0 were lost now, entries 12 and 13 would be lost (1 of them acknowledged),"
                 + " and appends would stop.",
@@ -686,7 +688,7 @@ class StatusTest {
     assertThat(replog("status")).isZero();
     List<String> lines = out.toString().lines().toList();
     assertThat(lines.subList(4, 16)).map(row -> row.split(" ", -1)[0]).isEqualTo(ids);
-    assertThat(lines).hasSize(needsMaster ? 18 : 17);
+    assertThat(lines).hasSize(needsMaster ? 19 : 18);
     assertThat(lines.getLast()).startsWith("If " + any + " were lost now, no entry would be lost");
   }
 

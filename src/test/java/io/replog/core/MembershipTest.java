@@ -62,7 +62,6 @@ class MembershipTest {
 
         // each is a write quorum and meets all of them, and so meets every takeover quorum
         assertThat(takeoverQuorums).as("%d of %d seats", filled, seats).isEqualTo(safe);
-        assertThat(membership.hasVacantSeat()).isEqualTo(filled < seats);
       }
     }
   }

@@ -6,19 +6,15 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /** The line of {@code replog status} about the versions that the nodes run. */
 final class VersionLine {
-  /** A node of 0.11.0 reports no version. */
-  private static final String UNREPORTED = "not reported";
-
   private VersionLine() {}
 
   /**
-   * Prints nothing if no node reports a version.
+   * Prints each version with its nodes.
    *
    * @param views the nodes' own views, which also know the other end of each link
    */
@@ -26,17 +22,11 @@ final class VersionLine {
     Map<String, String> byNode = new TreeMap<>(NodeNames.ORDER);
     views.stream()
         .flatMap(view -> view.links().stream())
-        .forEach(
-            link ->
-                byNode.put(link.node(), Objects.requireNonNullElse(link.version(), UNREPORTED)));
-    views.forEach(
-        view -> byNode.put(view.node(), Objects.requireNonNullElse(view.version(), UNREPORTED)));
+        .forEach(link -> byNode.put(link.node(), link.version()));
+    views.forEach(view -> byNode.put(view.node(), view.version()));
     Map<String, List<String>> byVersion = new TreeMap<>();
     byNode.forEach(
         (node, version) -> byVersion.computeIfAbsent(version, _ -> new ArrayList<>()).add(node));
-    if (byVersion.keySet().stream().allMatch(UNREPORTED::equals)) {
-      return;
-    }
     String versions =
         byVersion.entrySet().stream()
             .map(

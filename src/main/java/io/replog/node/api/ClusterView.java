@@ -205,9 +205,9 @@ public record ClusterView(
   /**
    * An open link between this node and a master or secondary.
    *
-   * @param version the peer's version of replog; null for 0.11.0, which names none
+   * @param version the peer's version of replog
    */
-  public record Link(String node, @Nullable String version) {}
+  public record Link(String node, String version) {}
 
   /** The active master. */
   public record Active(String node, String url) {}

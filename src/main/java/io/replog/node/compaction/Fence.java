@@ -1,6 +1,5 @@
 package io.replog.node.compaction;
 
-import io.replog.config.CompactionMode;
 import io.replog.core.Refusal;
 import io.replog.node.membership.MasterContext;
 import io.replog.node.retention.Obstacle;
@@ -70,15 +69,10 @@ final class Fence {
     }
     Obstacle why = holders.tooFull();
     why = why == null ? stillConnecting() : why;
-    why = why == null ? holders.unreported() : why;
-    return why == null && context.config().compaction() == CompactionMode.WITH_STREAMS
-        ? oldNode()
-        : why;
+    return why == null ? holders.unreported() : why;
   }
 
-  /**
-   * A new master knows neither the room nor the version of a secondary that is about to connect.
-   */
+  /** A new master does not know the free space of a secondary that is about to connect. */
   private @Nullable Obstacle stillConnecting() {
     Duration led = Duration.ofNanos(context.loop().nanoTime() - ledSinceNanos);
     return led.compareTo(context.config().detection().unhealthy()) >= 0
@@ -88,12 +82,6 @@ final class Fence {
             .findFirst()
             .map(session -> new Obstacle.NotFollowing(session.node()))
             .orElse(null);
-  }
-
-  /** A node of 0.11.0 answers a list of messages with 410 once the log has holes. */
-  private @Nullable Obstacle oldNode() {
-    String node = context.oldNode();
-    return node == null ? null : new Obstacle.OldVersion(node);
   }
 
   private boolean isRequested() {

@@ -124,19 +124,9 @@ public final class Health {
 
   /** Returns this node's report, unless nobody needs it. */
   public Optional<HealthReport> report(long copiedSequence) {
-    return report(copiedSequence, false);
-  }
-
-  /**
-   * Like {@link #report(long)}.
-   *
-   * @param isAwaited whether the active master needs the report even if all nodes are well
-   */
-  public Optional<HealthReport> report(long copiedSequence, boolean isAwaited) {
     lastReport = reportWith(copiedSequence);
     boolean isNeeded =
-        isAwaited
-            || !own.isEmpty()
+        !own.isEmpty()
             || lateMillis >= Diagnosis.LATE_MILLIS
             || signsSinceNanos.containsKey(Kind.SLOW)
             || allowanceFor(id).isPositive()

@@ -6,7 +6,6 @@ import io.replog.node.api.StreamApi;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Delays the expiry of the streams that have just got another TTL. A node that is cut off or behind
@@ -27,9 +26,6 @@ public final class ChangedTtls implements StreamApi.Listener {
   /** The oldest change first. It has at most the names of the table's rows. */
   private final LinkedHashMap<String, Long> changedAtNanos = new LinkedHashMap<>();
 
-  private @Nullable String oldNode;
-  private long oldNodeSeenNanos;
-
   public ChangedTtls(Duration unhealthy, LongSupplier nanoClock) {
     this.delayNanos = unhealthy.plus(MARGIN).toNanos();
     this.nanoClock = nanoClock;
@@ -39,20 +35,6 @@ public final class ChangedTtls implements StreamApi.Listener {
   public long delayMillis(String name) {
     Long since = changedAtNanos.get(name);
     return since == null ? 0 : Math.max(0, Math.ceilDiv(nanosLeft(since), 1_000_000));
-  }
-
-  /**
-   * Returns a node of 0.11.0 that may have live readers, or null. Such a node keeps its readers for
-   * a while after it has lost its link. Call it at every heartbeat.
-   *
-   * @param connected a node of 0.11.0 that has a link now, or null
-   */
-  public @Nullable String oldNodeWithReaders(@Nullable String connected) {
-    if (connected != null) {
-      oldNode = connected;
-      oldNodeSeenNanos = nanoClock.getAsLong();
-    }
-    return nanosLeft(oldNodeSeenNanos) > 0 ? oldNode : null;
   }
 
   @Override

@@ -24,7 +24,6 @@ import io.replog.node.local.StoreSteps;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondarySessions;
-import io.replog.replication.PeerMessage.KeptStatus;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import java.time.Duration;
 import java.util.HashSet;
@@ -123,21 +122,6 @@ public final class MasterContext {
     return changedTtls;
   }
 
-  /** Returns a secondary or a standby that runs version 0.11.0, or null if none is connected. */
-  public @Nullable String oldNode() {
-    for (PeerSession session : secondaries().all()) {
-      var link = session.link();
-      if (link.isPresent() && link.get().version() == null) {
-        return session.node();
-      }
-    }
-    return kept.peerStatuses().stream()
-        .map(KeptStatus::oldMaster)
-        .filter(Objects::nonNull)
-        .findFirst()
-        .orElse(null);
-  }
-
   public void secondaries(SecondarySessions known) {
     secondaries = known;
   }
@@ -168,10 +152,8 @@ public final class MasterContext {
 
   /** Sends this node's report, if anybody needs it. */
   public void reportHealth(long copiedSequence) {
-    // beside a vacant seat, a master of 0.11.0 hands over only to a standby that reports
-    boolean isAwaited = copiedSequence != Health.NO_CANDIDATE && newestMembership().hasVacantSeat();
     health
-        .report(copiedSequence, isAwaited)
+        .report(copiedSequence)
         .ifPresent(report -> secondaries().all().forEach(session -> session.send(report)));
   }
 

@@ -38,8 +38,6 @@ public sealed interface Obstacle {
 
   record NotFollowing(String node) implements Obstacle {}
 
-  record OldVersion(String node) implements Obstacle {}
-
   /** Only the archive's packs have the oldest appends of a stream. */
   record LiveInArchive(Need need) implements Obstacle {}
 
@@ -154,9 +152,6 @@ public sealed interface Obstacle {
               + " cannot return, give it up with remove-secondary, or by deleting its claim and"
               + " pod";
       case NotFollowing(String node) -> node + " does not follow the master's log yet";
-
-      case OldVersion(String node) ->
-          node + " runs version 0.11.0; finish the upgrade of all nodes";
       case LiveInArchive(Need(long from, String stream)) ->
           stream == null
               ? unknown

@@ -664,24 +664,8 @@ public final class SecondaryRole {
 
   // ---- answers
 
-  /** The active master has no link to a standby, so it learns of an old one from here. */
   private void reportKeptFiles(KeptStatus status) {
-    String old = peers.oldNode();
-    for (IncomingLink peer : peers.all()) {
-      // a master of 0.11.0 would take the name for a node without compaction
-      send(peer, peer.link().peerVersion() == null ? status : status.withOldMaster(old));
-    }
-  }
-
-  /** Called at every heartbeat. Without compaction, no master asks for the report above. */
-  public void reportOldMaster() {
-    String old = peers.oldNode();
-    KeptStatus status = old == null ? null : kept.reports().unasked();
-    for (IncomingLink peer : peers.all()) {
-      if (status != null && peer.link().peerVersion() != null) {
-        send(peer, status.withOldMaster(old));
-      }
-    }
+    peers.all().forEach(peer -> send(peer, status));
   }
 
   /** Called at every heartbeat. Standbys get the report too, so a new master has it at once. */

@@ -1,7 +1,5 @@
 package io.replog.node.stream;
 
-import static java.util.Objects.requireNonNull;
-
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.Refusal;
@@ -51,9 +49,6 @@ public final class StreamWrites {
 
   private static final Duration FENCE_PATIENCE = Duration.ofSeconds(10);
   private static final Duration FENCE_POLL = Duration.ofMillis(50);
-
-  /** A live read lasts up to a minute, so it cannot outlast this TTL, or a longer one. */
-  private static final long LEAST_TTL_BESIDE_OLD_NODES_SECONDS = 120;
 
   private final MasterContext context;
   private final MasterLog log;
@@ -152,7 +147,6 @@ public final class StreamWrites {
 
   /** Called at every heartbeat. */
   public void tick() {
-    var _ = oldNode();
     overlay.dropApplied();
     upkeep.tick();
   }
@@ -350,10 +344,6 @@ public final class StreamWrites {
       boolean isMostlyProducers = table.producerBytes() > table.memoryBytes() / 2;
       return answerNow(new StreamOutcome.TableFull(limit, isMostlyProducers), onResult);
     }
-    StreamOutcome unsafe = conflictWithOldNode(request);
-    if (unsafe != null) {
-      return answerNow(unsafe, onResult);
-    }
     StreamOutcome success = write.outcome(); // the callback must not keep the frame in memory
     upkeep.uses().claimRoom();
     long first = log.nextSequence();
@@ -369,27 +359,6 @@ public final class StreamWrites {
       upkeep.onLifetimeChanged(request.name());
     }
     return handle;
-  }
-
-  private @Nullable String oldNode() {
-    return context.changedTtls().oldNodeWithReaders(context.oldNode());
-  }
-
-  /** A live read on a node of 0.11.0 renews its stream by the TTL with which the read began. */
-  private @Nullable StreamOutcome conflictWithOldNode(StreamRequest request) {
-    if (!(request.action() instanceof SetLifetime(Long ttl, _, _))
-        || ttl == null
-        || ttl >= LEAST_TTL_BESIDE_OLD_NODES_SECONDS) {
-      return null;
-    }
-    Long before = requireNonNull(overlay.row(request.name())).settings().ttlSeconds();
-    String node = before != null && before <= ttl ? null : oldNode();
-    return node == null
-        ? null
-        : new StreamOutcome.Conflict(
-            ("%s runs version 0.11.0, whose live reads would miss a shorter TTL; upgrade that node,"
-                    + " or give a Stream-TTL of at least %d")
-                .formatted(node, LEAST_TTL_BESIDE_OLD_NODES_SECONDS));
   }
 
   /**

@@ -246,7 +246,7 @@ final class ClientLink extends HttpLink {
       if (part instanceof HttpResponse response) {
         if (!isStream(response)) {
           rejection = response;
-        } else if (LinkHeaders.hasAllFeatures(response.headers().getAll(LinkHeaders.FEATURES))) {
+        } else if (response.headers().contains(LinkHeaders.VERSION)) {
           setPeerVersion(response.headers().get(LinkHeaders.VERSION));
         } else {
           end(refuseAsOld.get());

@@ -1,5 +1,7 @@
 package io.replog.replication.http;
 
+import static java.util.Objects.requireNonNull;
+
 import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelOutboundBuffer;
@@ -131,14 +133,14 @@ abstract sealed class HttpLink implements PeerLink permits ClientLink, ServerLin
     }
   }
 
-  /** Must be called with the peer's headers, before the node gets the link. */
-  final void setPeerVersion(@Nullable String version) {
+  /** Must be called with the peer's headers, before the first message arrives. */
+  final void setPeerVersion(String version) {
     peerVersion = version;
   }
 
   @Override
-  public final @Nullable String peerVersion() {
-    return peerVersion;
+  public final String peerVersion() {
+    return requireNonNull(peerVersion);
   }
 
   final boolean ended() {

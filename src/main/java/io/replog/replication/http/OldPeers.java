@@ -15,9 +15,9 @@ import org.slf4j.LoggerFactory;
 public final class OldPeers {
   private static final Logger LOG = LoggerFactory.getLogger(OldPeers.class);
 
-  public static final String CAUSE = "runs version 0.7.0 or earlier";
+  public static final String CAUSE = "runs version 0.11.0 or earlier";
   public static final String REMEDY =
-      "upgrade all nodes to 0.11.0 first, or stop all nodes and then start them with the new"
+      "upgrade all nodes to 0.12.0 first, or stop all nodes and then start them with the new"
           + " version";
   public static final String RUNBOOK = "upgrades.md#older-clusters";
 

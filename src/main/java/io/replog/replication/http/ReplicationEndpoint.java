@@ -83,7 +83,6 @@ public final class ReplicationEndpoint implements AutoCloseable {
       throw new IllegalStateException("a link must be opened on the event loop of its connection");
     }
     ServerLink link = new ServerLink(channel, HELLO_TIMEOUT, queueLimitBytes, links::remove);
-    link.setPeerVersion(request.getHeaders().get(LinkHeaders.VERSION));
     PeerLinkHandler handler = accept.apply(link);
     if (handler == null) {
       return rejection(
@@ -93,7 +92,8 @@ public final class ReplicationEndpoint implements AutoCloseable {
           "only a secondary accepts replication links",
           Map.of());
     }
-    if (!LinkHeaders.hasAllFeatures(request.getHeaders().getAll(LinkHeaders.FEATURES))) {
+    String peerVersion = request.getHeaders().get(LinkHeaders.VERSION);
+    if (peerVersion == null) {
       return rejection(
           UNSUPPORTED_MEDIA_TYPE,
           "unsupported-media-type",
@@ -101,6 +101,7 @@ public final class ReplicationEndpoint implements AutoCloseable {
           oldPeers.refuse(requireNonNull(request.getRemoteAddress()).getAddress().getHostAddress()),
           Map.of());
     }
+    link.setPeerVersion(peerVersion);
     links.add(link);
     link.setHandler(handler);
     link.read(request.byteBody().toReadBufferPublisher());

@@ -6,8 +6,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.replog.it.harness.LongLivedData;
 import io.replog.it.harness.NodeApi;
 import io.replog.it.harness.Processes;
-import io.replog.it.harness.ReleasedJar;
-import io.replog.it.harness.ReplogProcess;
 import io.replog.it.harness.SmallDisks;
 import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
@@ -62,19 +60,18 @@ class CompactionIT {
 
   @Test
   @Order(1)
-  void theSwitchRescuesAReleasedClusterAtItsReserve() throws IOException {
-    ReleasedJar release = ReleasedJar.previous(processes);
+  void theSwitchRescuesAClusterAtItsReserve() throws IOException {
     for (TestNode master : cluster.masters()) {
       mount(master, "16000k");
     }
     mount(cluster.secondary(0), "15700k");
-    cluster.nodes().forEach(node -> node.process().setJar(release.path()));
+    cluster.nodes().forEach(node -> node.process().setVariable(SWITCH, "false"));
     cluster.start();
     data = new LongLivedData(master());
     NodeApi old = master();
     Wait.until("the disks are at their reserve", TO_HAPPEN, () -> LongLivedData.waste(old) == 507);
 
-    upgrade(cluster.nodes());
+    switchOn(cluster.nodes());
 
     for (Path disk : disks.mounted()) {
       Wait.untilAsserted(
@@ -144,10 +141,9 @@ class CompactionIT {
     }
   }
 
-  private static void upgrade(List<TestNode> nodes) {
+  private static void switchOn(List<TestNode> nodes) {
     for (TestNode node : nodes) {
       node.process().kill();
-      node.process().setJar(ReplogProcess.jar());
       node.process().setVariable(SWITCH, "true");
     }
     nodes.forEach(TestNode::start);

@@ -7,7 +7,6 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import io.replog.it.harness.Answer;
 import io.replog.it.harness.NodeApi;
 import io.replog.it.harness.Processes;
-import io.replog.it.harness.ReleasedJar;
 import io.replog.it.harness.SmallDisks;
 import io.replog.it.harness.TestCluster;
 import java.io.IOException;
@@ -48,9 +47,9 @@ class DefaultDiskIT {
 
   @Test
   void compactionLeavesMostOfTheRoomForLiveData() throws IOException {
-    TestCluster previous = onSmallDisk();
-    previous.master().process().setJar(ReleasedJar.previous(processes).path());
-    int without = mebibytesUntilFull(previous.start().api());
+    TestCluster uncompacted = onSmallDisk();
+    uncompacted.master().process().setVariable("REPLOG_COMPACTION_ENABLED", "false");
+    int without = mebibytesUntilFull(uncompacted.start().api());
     processes.killAll();
 
     int with = mebibytesUntilFull(onSmallDisk().start().api());

@@ -53,7 +53,7 @@ public final class Wait {
           try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
             return socket.isConnected();
           } catch (SocketException refusedOrReset) {
-            return false; // a node of 0.11.0 resets connections while it probes its port
+            return false;
           }
         });
   }

@@ -262,8 +262,7 @@ public class StolenAddressIT {
       String head =
           "POST /replicate HTTP/1.1\r\nHost: 127.0.0.1:%d\r\nTransfer-Encoding: chunked\r\n"
                   .formatted(port)
-              + "Replog-Features: archive-state, absence, epoch-clocks, free-space, health,"
-              + " kept-files, read-index, subscription\r\n"
+              + "Replog-Version: 1.2.3\r\n"
               + "Content-Type: application/vnd.replog.stream;version=1\r\n\r\n";
       node.getOutputStream().write(head.getBytes(ISO_8859_1));
       return Integer.parseInt(

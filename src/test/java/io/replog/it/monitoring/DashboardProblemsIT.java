@@ -118,7 +118,7 @@ class DashboardProblemsIT {
       assertThat(shown.await("master-0" + errors)).contains("Remedy: end the fault");
       assertThat(shown.page.locator("#facts .state")).containsText("appends fail");
       assertThat(
-              ReleasedJar.of("0.11.0", processes)
+              ReleasedJar.previous(processes)
                   .run("status", "--url", cluster.master().url().toString()))
           .contains("Problem: master-0" + errors);
 
@@ -307,14 +307,15 @@ class DashboardProblemsIT {
   void duringAnUpgradeThePageLoadsWithFilesOfBothReleases() throws Exception {
     TestCluster cluster = TestCluster.with(processes).secondaries(1).make();
     TestNode older = cluster.secondary(0);
-    older.process().setJar(ReleasedJar.of("0.11.0", processes).path());
+    older.process().setJar(ReleasedJar.previous(processes).path());
     cluster.start().awaitWhole();
     String version = cluster.api().cluster().text("version");
     assertThat(version).matches("\\d+\\.\\d+\\.\\d+.*");
     try (var shown = through(cluster.master())) {
       assertThat(shown.page.locator("[data-node=master-0] .numbers")).containsText(version);
       assertThat(shown.status())
-          .contains("Version: %s on master-0; not reported on secondary-0.".formatted(version));
+          .contains(
+              version + " on master-0", older.api().cluster().text("version") + " on secondary-0");
       for (String file : List.of("dashboard.js", "picture.js", "storage.js", "stuck.js")) {
         for (boolean isOlder : List.of(true, false)) {
           shown.page.navigate("about:blank");

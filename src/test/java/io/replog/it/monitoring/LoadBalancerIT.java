@@ -85,7 +85,7 @@ class LoadBalancerIT {
   @Test
   void bothAreRightWhileTheActiveMasterRunsTheLastRelease() throws IOException {
     TestCluster cluster = plan().make();
-    cluster.master().process().setJar(ReleasedJar.of("0.11.0", processes).path());
+    cluster.master().process().setJar(ReleasedJar.previous(processes).path());
     cluster.master().start();
     cluster.secondaries().forEach(TestNode::start);
     cluster.master().awaitReady();

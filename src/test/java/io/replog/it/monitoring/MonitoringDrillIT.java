@@ -79,7 +79,7 @@ class MonitoringDrillIT {
   void start() throws IOException {
     Prometheus.assumeInstalled();
     chromium = Chromium.start();
-    Path released = ReleasedJar.of("0.11.0", processes).path();
+    Path released = ReleasedJar.previous(processes).path();
     startAudit();
     cluster =
         TestCluster.with(processes)

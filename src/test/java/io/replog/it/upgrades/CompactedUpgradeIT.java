@@ -218,8 +218,7 @@ class CompactedUpgradeIT {
     erasure = master().get("/erase").expect(200).json().number("sequence");
     assertThat(release.run("status", url)).contains("Compaction: on", "Erased: ");
     Path export = Files.createDirectories(processes.newDirectory("export")).resolve("log");
-    // the release cannot export entries of streams from a new node
-    assertThat(processes.run("export", "--file", export.toString(), url).exitCode()).isZero();
+    release.run("export", "--file", export.toString(), url);
     assertThat(export).content().contains("<cut 3>").doesNotContain("<cut 2>");
   }
 

@@ -35,12 +35,12 @@ import org.junit.jupiter.api.Timeout;
  */
 @Timeout(value = 60, unit = SECONDS)
 class HttpStreamTest {
-  /** What version 0.11.0 sends. */
+  /** Version 0.11.0 sends only this header, and version 0.12.0 requires it. */
   private static final String FEATURES =
       "Replog-Features: archive-state, absence, epoch-clocks, free-space, health, kept-files,"
           + " read-index, subscription";
 
-  private static final String FEATURES_OF_0_7_0 = FEATURES.replace(", subscription", "");
+  private static final String VERSION = "Replog-Version: 0.12.0";
 
   private final AtomicLong nanos = new AtomicLong();
   private final OldPeers oldPeers = new OldPeers(nanos::get);
@@ -142,24 +142,25 @@ class HttpStreamTest {
 
   @Test
   void reportsAnotherProtocolVersion() throws IOException {
-    assertThat(failureOf(secondaryThatSends(FEATURES, "replog\0\7")))
+    assertThat(failureOf(secondaryThatSends(VERSION, "replog\0\7")))
         .isEqualTo("the peer uses protocol version 7, this node uses version 1");
   }
 
   @Test
-  void aSecondaryOfTheLastVersionNamesNone() throws IOException {
+  void learnsTheVersionOfASecondary() throws IOException {
     RecordingHandler opener = new RecordingHandler();
-    transport.open(secondaryThatSends(FEATURES, "replog\0\1"), opener::opened, opener);
+    transport.open(secondaryThatSends(VERSION, "replog\0\1"), opener::opened, opener);
     until(opener::isOpen);
-    assertThat(opener.link().peerVersion()).isNull();
+    assertThat(opener.link().peerVersion()).isEqualTo("0.12.0");
     assertThat(oldPeers.current()).isEmpty();
   }
 
   @Test
   void refusesAnOldSecondaryBeforeAnyMessage() throws IOException {
-    String url = secondaryThatSends(FEATURES_OF_0_7_0, "replog\0\1");
+    String url = secondaryThatSends(FEATURES, "replog\0\1");
 
-    assertThat(failureOf(url)).contains(url, "to 0.11.0 first", "stop all nodes");
+    assertThat(failureOf(url))
+        .contains(url, "0.11.0 or earlier", "to 0.12.0 first", "stop all nodes");
     assertThat(oldPeers.current()).containsExactly(url);
     nanos.addAndGet(Duration.ofMinutes(1).toNanos());
     assertThat(oldPeers.current()).isEmpty();
@@ -170,20 +171,20 @@ class HttpStreamTest {
     RecordingHandler accepter = new RecordingHandler();
     server.listen(accepter::accept);
 
-    assertThat(responseToInvalidMessage(FEATURES_OF_0_7_0))
+    assertThat(responseToInvalidMessage(FEATURES))
         .startsWith("HTTP/1.1 415")
-        .contains("127.0.0.1", "to 0.11.0 first", "stop all nodes");
+        .contains("127.0.0.1", "0.11.0 or earlier", "to 0.12.0 first", "stop all nodes");
     assertThat(accepter.closedBecause()).isEmpty();
     assertThat(server.endpoint().oldPeers()).containsExactly("127.0.0.1");
   }
 
-  private String secondaryThatSends(String features, String hello) throws IOException {
+  private String secondaryThatSends(String header, String hello) throws IOException {
     String answer =
         lines(
             "HTTP/1.1 200 OK",
             "Transfer-Encoding: chunked",
             "Content-Type: application/vnd.replog.stream;version=1",
-            features,
+            header,
             "",
             "8",
             hello,
@@ -228,15 +229,15 @@ class HttpStreamTest {
   void anInvalidMessageClosesTheStream() throws IOException {
     RecordingHandler accepter = new RecordingHandler();
     server.listen(accepter::accept);
-    assertThat(responseToInvalidMessage(FEATURES))
+    assertThat(responseToInvalidMessage(VERSION))
         .startsWith("HTTP/1.1 200 OK")
         .contains(FEATURES, "Replog-Version: ", "replog\0\1");
     until(() -> !accepter.closedBecause().isEmpty());
     assertThat(accepter.closedBecause()).containsExactly("unknown message type 99");
-    assertThat(accepter.link().peerVersion()).isNull();
+    assertThat(accepter.link().peerVersion()).isEqualTo("0.12.0");
   }
 
-  private String responseToInvalidMessage(String features) throws IOException {
+  private String responseToInvalidMessage(String header) throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       String request =
           lines(
@@ -244,7 +245,7 @@ class HttpStreamTest {
               "Host: localhost",
               "Transfer-Encoding: chunked",
               "Content-Type: application/vnd.replog.stream;version=1",
-              features,
+              header,
               "",
               "d",
               "replog\0\1\0\0\0\1c",

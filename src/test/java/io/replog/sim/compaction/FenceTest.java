@@ -105,41 +105,6 @@ class FenceTest {
     assertThat(result).isInstanceOf(EraseResult.Sealed.class);
   }
 
-  @ParameterizedTest
-  @ValueSource(strings = {"secondary-1", "master-1"})
-  void aNodeOfTheLastVersionHoldsTheFence(String id) {
-    SimNode old = run.node(id);
-    old.setVersion(null);
-    run.start();
-    churn();
-    long began = run.clock().nowNanos();
-    assertThat(write(capped()).toString()).contains(id + " runs version 0.11.0");
-    assertThat(Duration.ofNanos(run.clock().nowNanos() - began).toSeconds()).isEqualTo(10);
-    assertThat(run.cluster().nodes()).noneMatch(node -> node.state().usesKeptFiles());
-
-    old.kill();
-    old.setVersion("next");
-    old.start();
-    run.await("the fence", () -> old.state().usesKeptFiles());
-  }
-
-  @Test
-  void aNewMasterWaitsForTheSecondariesThatAreAboutToConnect() {
-    run.node("secondary-1").setVersion(null);
-    run.start();
-    run.node("master-1").kill();
-    churn();
-    master.kill();
-    run.partition(run.node("secondary-1"));
-    master.start();
-    run.awaitMaster(master);
-    run.pass(Duration.ofSeconds(1));
-    run.heal();
-    run.pass(Duration.ofSeconds(10));
-
-    assertThat(master.state().usesKeptFiles()).isFalse();
-  }
-
   @Test
   void aFullSecondaryThatConnectsLateHoldsTheFence() {
     SimNode full = run.node("secondary-1");

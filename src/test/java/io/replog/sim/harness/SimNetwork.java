@@ -290,12 +290,10 @@ public final class SimNetwork {
   private static final class End {
     private final SimNode node;
     private final long incarnation;
-    private final @Nullable String version;
     private @Nullable PeerLinkHandler handler;
     private boolean ended;
 
     End(SimNode node, long incarnation) {
-      this.version = node.version();
       this.node = node;
       this.incarnation = incarnation;
     }
@@ -388,8 +386,8 @@ public final class SimNetwork {
     }
 
     @Override
-    public @Nullable String peerVersion() {
-      return to.version;
+    public String peerVersion() {
+      return "simulated";
     }
 
     @Override

@@ -80,7 +80,6 @@ public final class SimNode {
   private final ClusterEnvironment outside;
   private final EvidenceKeys keys;
   private final DiskWaits diskWaits;
-  private @Nullable String version = "simulated";
   private @Nullable CompactionMode compaction;
   private boolean disablesStreams;
   private boolean holdsBackfill;
@@ -152,15 +151,6 @@ public final class SimNode {
   /** Returns the keys that the node signs and verifies with. */
   public EvidenceKeys keys() {
     return keys;
-  }
-
-  @Nullable String version() {
-    return version;
-  }
-
-  /** Sets the version that the node names on its next links; null for 0.11.0. */
-  public void setVersion(@Nullable String named) {
-    version = named;
   }
 
   /** Sets the switch of compaction for the next start. */

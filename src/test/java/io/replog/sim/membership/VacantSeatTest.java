@@ -4,9 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.Records;
 import io.replog.node.api.Faults;
-import io.replog.replication.PeerMessage;
-import io.replog.replication.PeerMessage.HealthReport;
-import io.replog.sim.harness.PlantedPortBug;
 import io.replog.sim.harness.Scenario;
 import io.replog.sim.harness.SimNode;
 import java.time.Duration;
@@ -17,22 +14,7 @@ import org.junit.jupiter.api.Test;
 class VacantSeatTest {
   private static final Duration LONG = Duration.ofSeconds(10);
 
-  private int reportsOfCandidate;
-  private final Scenario scenario =
-      new Scenario(
-          2,
-          2,
-          7,
-          new PlantedPortBug() {
-            @Override
-            public void arrived(SimNode to, PeerMessage message) {
-              if (to.id().equals("master-0")
-                  && message instanceof HealthReport report
-                  && report.copiedSequence() > 0) {
-                reportsOfCandidate++;
-              }
-            }
-          });
+  private final Scenario scenario = new Scenario(2, 2);
   private final SimNode founder = scenario.node("master-0");
   private final SimNode standby = scenario.node("master-1");
   private final SimNode late = scenario.node("secondary-1");
@@ -85,22 +67,6 @@ class VacantSeatTest {
     founder.diskWaits().hang();
     var _ = scenario.appendLater(founder, "two", null);
     assertThat(scenario.becomes(LONG, () -> standby.activeEpoch() > 0)).isTrue();
-  }
-
-  /** A master of 0.11.0 hands over only to a standby that reports. */
-  @Test
-  void aHealthyStandbyReportsOnlyWhileASeatIsVacant() {
-    startWithoutOneSecondary();
-    reportsOfCandidate = 0;
-    scenario.pass(Duration.ofSeconds(1));
-    assertThat(reportsOfCandidate).isPositive();
-
-    late.start();
-    scenario.awaitSeats(founder, 2);
-    scenario.pass(LONG);
-    reportsOfCandidate = 0;
-    scenario.pass(Duration.ofSeconds(1));
-    assertThat(reportsOfCandidate).isZero();
   }
 
   @Test

@@ -6,7 +6,6 @@ import static io.replog.core.stream.StreamRequests.expiring;
 import static io.replog.core.stream.StreamRequests.lifetime;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.replog.config.CompactionMode;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamOutcome.LifetimeSet;
 import io.replog.core.stream.StreamRequest;
@@ -105,32 +104,6 @@ class LifetimeTest {
     run.await("the node lets go", hasLetGo::get);
     assertLivesFor(3);
     assertExpiresWithin(10);
-  }
-
-  @ParameterizedTest
-  @CsvSource({"secondary-1, OFF", "master-1, OFF", "secondary-1, AT_ONCE", "master-1, AT_ONCE"})
-  void onlyAShorterTtlThatALiveReadCouldOutlastWaitsForAnOldNode(String id, CompactionMode mode) {
-    run.cluster().nodes().forEach(node -> node.setCompaction(mode));
-    SimNode old = run.node(id);
-    old.setVersion(null);
-    begin(60L);
-    run.pass(Duration.ofSeconds(5));
-
-    assertThat(write(lifetime(59L, null)).toString()).contains(id + " runs version 0.11.0");
-    assertThat(write(lifetime(61L, null))).isInstanceOf(LifetimeSet.class);
-    assertThat(write(lifetime(null, master.wallMillis() + 9000))).isInstanceOf(LifetimeSet.class);
-    assertThat(write(lifetime(120L, null))).isInstanceOf(LifetimeSet.class);
-    assertThat(write(KEEP)).isInstanceOf(LifetimeSet.class);
-    assertThat(write(lifetime(119L, null))).isInstanceOf(StreamOutcome.Conflict.class);
-
-    old.kill(); // a node that has only lost its link keeps its readers for some seconds
-    run.pass(Duration.ofSeconds(3));
-    assertThat(write(lifetime(59L, null))).isInstanceOf(StreamOutcome.Conflict.class);
-
-    old.setVersion("next");
-    old.start();
-    run.pass(Duration.ofSeconds(15));
-    assertThat(write(lifetime(59L, null))).isInstanceOf(LifetimeSet.class);
   }
 
   @Test

@@ -808,6 +808,52 @@ paths:
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "503": {$ref: "#/components/responses/NotNow"}
+  /v1/writes:
+    post:
+      tags: [streams]
+      operationId: writeMany
+      summary: Send up to 1000 writes in one request
+      description: >-
+        The master decides each write as if it had come alone, and the writes to one stream keep their order.
+        One bad write fails alone. Each write needs the role and the prefix that it needs alone.
+        After 4xx or 503 for the whole request, nothing of it is stored. After 500 or 504, each write has an unknown outcome.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [writes]
+              properties:
+                writes: {type: array, minItems: 1, maxItems: 1000, items: {$ref: "#/components/schemas/Write"}}
+              additionalProperties: false
+            example:
+              writes:
+                - {stream: orders/7, append: [{type: paid}], at: "-1"}
+                - {stream: mail/7, append: [{to: ann}], key: mail-7, create: {ttl: 3600}, close: true}
+                - {stream: carts/7, reader: checkout, from: "-1", position: 0000000000000001-27e6437b}
+      responses:
+        "200":
+          description: One result for each write, in their order
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [results]
+                properties:
+                  results: {type: array, items: {$ref: "#/components/schemas/WriteResult"}}
+              example:
+                results:
+                  - {status: 204, offset: 0000000000000001-27e6437b}
+                  - {status: 200, offset: 0000000000000001-30172e8d, closed: true, epoch: 0, seq: 0}
+                  - {status: 204}
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "413": {$ref: "#/components/responses/TooLarge"}
+        "415": {$ref: "#/components/responses/UnsupportedMediaType"}
+        "421": {$ref: "#/components/responses/NotMaster"}
+        "500": {$ref: "#/components/responses/Failed"}
+        "503": {$ref: "#/components/responses/NotNow"}
+        "504": {$ref: "#/components/responses/UnknownOutcome"}
   /v1/readers/{reader}/{name}:
     get:
       tags: [streams]
@@ -962,12 +1008,24 @@ paths:
           in: query
           description: Most appends in the page
           schema: {type: integer, minimum: 1, maximum: 4000, default: 100}
+        - name: pages
+          in: query
+          description: >-
+            Leases up to this many streams, and answers with the array pages. The claim waits only for the first page.
+            Several pages have at most 1 MiB of data together
+          schema: {type: integer, minimum: 1, maximum: 256}
       responses:
         "200":
           description: The leased page, with attempt, lease and leaseMs. Its own status is 200, 410 or 500
           content:
             application/json:
-              schema: {$ref: "#/components/schemas/StreamPage"}
+              schema:
+                oneOf:
+                  - {$ref: "#/components/schemas/StreamPage"}
+                  - type: object
+                    required: [pages]
+                    properties:
+                      pages: {type: array, items: {$ref: "#/components/schemas/StreamPage"}}
               example: {name: orders/7, from: "-1", status: 200, next: 0000000000000001-27e6437b, upToDate: true, closed: false, attempt: 1, lease: 1-1-5c2f09e1-0-1-7530-1, leaseMs: 30000, messages: [{paid: true}]}
         "204": {description: The wait has ended without work}
         "400": {$ref: "#/components/responses/InvalidRequest"}
@@ -2159,6 +2217,60 @@ components:
             deduplication=key. Such a batch is not atomic over a takeover, and its repetition gets 412. If
             keys belong to earlier messages, the 422 lists their positions, from 0, in indexes
       additionalProperties: false
+    Write:
+      type: object
+      description: An append, a creation, both, or with reader a position
+      required: [stream]
+      properties:
+        stream: {type: string, description: "The name in plain text, without percent-encoding"}
+        append: {type: array, minItems: 1, items: {$ref: "#/components/schemas/StreamMessage"}, description: "The values of one append to a JSON stream, which stores them byte for byte"}
+        base64: {type: string, description: "In place of append: any body. Needs contentType"}
+        contentType: {type: string, description: The type of the body in base64}
+        at: {type: string, description: "The offset at which the stream must end, as in If-Match"}
+        close: {type: boolean, description: Closes the stream after this write}
+        key: {type: string, description: "The stream stores one append for each key, as with the option key of the libraries. At most 200 bytes in percent-encoding"}
+        producer:
+          type: object
+          description: "In place of key: the values of Producer-Id, Producer-Epoch and Producer-Seq"
+          required: [id, epoch, seq]
+          properties:
+            id: {type: string, description: Printable ASCII}
+            epoch: {type: integer, format: int64, minimum: 0}
+            seq: {type: integer, format: int64, minimum: 0}
+          additionalProperties: false
+        create:
+          type: object
+          description: >-
+            With data, it creates the stream only if that is absent, and a refused append creates nothing.
+            Without data, the write is a PUT of the stream, and gets 409 if the stream exists with other settings
+          properties:
+            contentType: {type: string, description: "By default that of the data, or else application/json"}
+            ttl: {type: integer, format: int64, minimum: 0, maximum: 3153600000, description: As Stream-TTL}
+            expiresAt: {type: string, description: As Stream-Expires-At}
+            retention: {type: string, enum: [log], description: As Replog-Retention}
+            maxAppends: {type: integer, format: int64, minimum: 1, description: As Replog-Max-Appends}
+            maxBytes: {type: integer, format: int64, minimum: 1, description: As Replog-Max-Bytes}
+            maxAge: {type: integer, format: int64, minimum: 1, description: As Replog-Max-Age}
+          additionalProperties: false
+        reader: {type: string, description: The reader whose position the write stores}
+        position: {type: string, description: The reader's new offset}
+        from: {type: string, description: "The position that the reader must have now, as in If-Match"}
+      additionalProperties: false
+    WriteResult:
+      type: object
+      description: The status, the headers and the problem that the write would get alone
+      required: [status]
+      properties:
+        status: {type: integer}
+        offset: {type: string, description: Stream-Next-Offset}
+        closed: {type: boolean, description: Stream-Closed}
+        receipt: {type: string, description: Replog-Receipt}
+        epoch: {type: integer, format: int64, description: Producer-Epoch}
+        seq: {type: integer, format: int64, description: Producer-Seq}
+        expectedSeq: {type: integer, format: int64, description: Producer-Expected-Seq}
+        receivedSeq: {type: integer, format: int64, description: Producer-Received-Seq}
+        retryAfter: {type: integer, description: Retry-After}
+        problem: {$ref: "#/components/schemas/Problem"}
     StreamMessage:
       type: object
       description: One message. The node also takes any other JSON value, and each element of an array as a message

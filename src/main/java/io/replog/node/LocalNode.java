@@ -276,6 +276,14 @@ abstract sealed class LocalNode implements Node permits MasterNode, SecondaryNod
       Runnable onTaken,
       ReadExecutor readers);
 
+  /** Answers {@link StreamApi#writeAll}. */
+  abstract Cancellable writeAll(
+      List<StreamRequest> requests,
+      Consumer<List<StreamOutcome>> onResult,
+      Executor via,
+      Runnable onTaken,
+      ReadExecutor readers);
+
   /** Answers {@link StreamApi#renew}. */
   void renew(String name) {}
 

@@ -33,6 +33,7 @@ import io.replog.node.master.Phase;
 import io.replog.node.master.PhaseMachine;
 import io.replog.node.master.RepairingPhase;
 import io.replog.node.master.RequestQueue;
+import io.replog.node.master.SharedWrites;
 import io.replog.node.master.Standby;
 import io.replog.node.master.StoppingPhase;
 import io.replog.node.master.Takeover;
@@ -546,6 +547,21 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
         why -> answer.accept(StreamOutcome.refused(why)),
         via,
         mayWait ? () -> {} : onTaken);
+  }
+
+  @Override
+  Cancellable writeAll(
+      List<StreamRequest> writes,
+      Consumer<List<StreamOutcome>> onResult,
+      Executor via,
+      Runnable onTaken,
+      ReadExecutor readers) {
+    // such writes keep their bodies in memory while they wait, and so do those behind them
+    boolean mayWait = writes.stream().anyMatch(StreamRequest::mayBeOvertaken);
+    Consumer<List<StreamOutcome>> answer =
+        mayWait ? ((Consumer<List<StreamOutcome>>) _ -> onTaken.run()).andThen(onResult) : onResult;
+    return new SharedWrites(requests, phases::phase, writes, readers, answer)
+        .start(via, mayWait ? () -> {} : onTaken);
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.replog.node.api.Node.Cancellable;
 import io.replog.node.api.StreamApi;
 import io.replog.node.local.DeferredCancellation;
 import io.replog.node.local.StreamApplier;
+import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -23,6 +24,16 @@ record NodeStreams(LocalNode node) implements StreamApi {
       Runnable onTaken,
       ReadExecutor readers) {
     return node.write(request, onResult, via, onTaken, readers);
+  }
+
+  @Override
+  public Cancellable writeAll(
+      List<StreamRequest> requests,
+      Consumer<List<StreamOutcome>> onResult,
+      Executor via,
+      Runnable onTaken,
+      ReadExecutor readers) {
+    return node.writeAll(requests, onResult, via, onTaken, readers);
   }
 
   @Override

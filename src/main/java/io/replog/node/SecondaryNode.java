@@ -26,6 +26,7 @@ import io.replog.replication.PeerMessage.GossipMessage;
 import io.replog.replication.PeerTransport;
 import io.replog.storage.DataDirectory;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
@@ -244,6 +245,19 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
       ReadExecutor readers) {
     onTaken.run();
     onResult.accept(StreamOutcome.refused(new Refusal.NotMaster(notMaster().active())));
+    return () -> {};
+  }
+
+  @Override
+  Cancellable writeAll(
+      List<StreamRequest> requests,
+      Consumer<List<StreamOutcome>> onResult,
+      Executor via,
+      Runnable onTaken,
+      ReadExecutor readers) {
+    onTaken.run();
+    var refused = StreamOutcome.refused(new Refusal.NotMaster(notMaster().active()));
+    onResult.accept(Collections.nCopies(requests.size(), refused));
     return () -> {};
   }
 

@@ -4,8 +4,9 @@ import java.util.BitSet;
 import java.util.HexFormat;
 
 /**
- * Finds the ends of JSON values (RFC 8259) and checks their syntax, for {@link StreamBody}. It does
- * not recurse, so no depth overflows the stack. The caller checks the UTF-8.
+ * Finds the ends of JSON values (RFC 8259) and checks their syntax, for {@link StreamBody} and
+ * {@link JsonSpan}. It does not recurse, so no depth overflows the stack. The caller checks the
+ * UTF-8.
  */
 final class JsonScanner {
   private static final int END = -1;
@@ -14,7 +15,12 @@ final class JsonScanner {
   private int at;
 
   JsonScanner(byte[] text) {
+    this(text, 0);
+  }
+
+  JsonScanner(byte[] text, int from) {
     this.text = text;
+    this.at = from;
   }
 
   int position() {

@@ -93,6 +93,11 @@ public sealed interface StreamOutcome {
    */
   record Failed(AppendOutcome cause) implements StreamOutcome {}
 
+  /** Returns why the master has not taken the request, or null. */
+  default @Nullable Refusal refusal() {
+    return this instanceof Failed(AppendOutcome.Refused(Refusal why)) ? why : null;
+  }
+
   static StreamOutcome refused(Refusal why) {
     return new Failed(new AppendOutcome.Refused(why));
   }

@@ -68,6 +68,7 @@ public record StreamRequest(
    * @param seq the {@code Stream-Seq}, or null
    * @param ifMatch the offset at which the stream must end, null for any
    * @param text null if the body is the same for every stream of its media type
+   * @param create the settings with which the append creates an absent stream, or null
    */
   public record Append(
       @Nullable String contentType,
@@ -77,7 +78,8 @@ public record StreamRequest(
       @Nullable String seq,
       @Nullable Offset ifMatch,
       @Nullable TextForms text,
-      StatedSettings stated)
+      StatedSettings stated,
+      @Nullable Create create)
       implements Action {
     public Append {
       if (body.isEmpty() ? !close : contentType == null) {
@@ -93,7 +95,12 @@ public record StreamRequest(
         @Nullable Producer producer,
         @Nullable String seq,
         @Nullable Offset ifMatch) {
-      this(contentType, body, close, producer, seq, ifMatch, null, StatedSettings.NONE);
+      this(contentType, body, close, producer, seq, ifMatch, null, StatedSettings.NONE, null);
+    }
+
+    /** Returns this append, which then also creates an absent stream, in the same frame. */
+    public Append creating(Create settings) {
+      return new Append(contentType, body, close, producer, seq, ifMatch, text, stated, settings);
     }
 
     /** Appends wherever the stream ends. */
@@ -182,6 +189,19 @@ public record StreamRequest(
     return action instanceof StoreReader
         || action instanceof Cut
         || (action instanceof Create create && create.fork() != null);
+  }
+
+  /** Returns whether the master may decide later requests first. A cap may await compaction. */
+  public boolean mayBeOvertaken() {
+    Create create = creation();
+    return mayReadLog() || (create != null && !create.caps().isNone());
+  }
+
+  /** Returns how the request creates its stream if that is absent, or null. */
+  public @Nullable Create creation() {
+    return action instanceof Append append
+        ? append.create()
+        : action instanceof Create create ? create : null;
   }
 
   /** Returns the size of the stored body in bytes, with that of its conversion. */

@@ -78,7 +78,10 @@ public record StreamRules(
     return switch (request.action()) {
       case Create create when row != null -> new Answer(compare(row, create));
       case Create create -> create(request.name(), create, check);
-      case Append append when row != null && !row.gone() -> append(row, append);
+      case Append append when row != null && !row.gone() ->
+          append(new StreamFrame(nextSequence), row, append);
+      case Append append when row == null && append.create() != null ->
+          createAndAppend(request.name(), append.create(), append);
       case Delete(Offset end) when row != null && !row.gone() ->
           end == null || isSameOffset(end, row.end())
               ? delete(row)
@@ -282,11 +285,24 @@ public record StreamRules(
     return new Write(frame, created, row.memoryBytes());
   }
 
+  /** Writes one frame or none, so a refused append leaves no empty stream. */
+  private Decision createAndAppend(String name, Create create, Append append) {
+    StreamFrame frame = new StreamFrame(nextSequence);
+    StreamRow row = frame.create(newRow(name, settings(create, null, null), null));
+    return switch (append(frame, row, append)) {
+      case Write(_, StreamOutcome outcome, long addedBytes, AppendDigest digest) ->
+          new Write(frame, outcome, row.memoryBytes() + addedBytes, digest);
+      case Answer(StreamOutcome.WrongOffset _) ->
+          new Answer(new StreamOutcome.WrongOffset(Offset.BEGINNING));
+      case Decision refusal -> refusal;
+    };
+  }
+
   /**
    * Checks closure, content type, producer, {@code If-Match}, {@code Stream-Seq} and the stated
    * settings, in this order.
    */
-  private Decision append(StreamRow row, Append append) {
+  private Decision append(StreamFrame frame, StreamRow row, Append append) {
     Producer producer = append.producer();
     Producer known = producer == null ? null : row.producer(producer.id());
     boolean isAtEnd = append.ifMatch() == null || isSameOffset(append.ifMatch(), row.end());
@@ -330,7 +346,6 @@ public record StreamRules(
     if (conflict != null) {
       return new Answer(new StreamOutcome.Invalid(conflict));
     }
-    StreamFrame frame = new StreamFrame(nextSequence);
     RowChange change = new RowChange(append.close(), producer, seq, used(row.settings()), null);
     StreamRow after = change(frame, row, body, change);
     return new Write(

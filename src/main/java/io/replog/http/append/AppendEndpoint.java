@@ -23,9 +23,11 @@ import io.replog.http.read.ListResponses;
 import io.replog.http.read.ReadableLog;
 import io.replog.http.request.AppendHeaders;
 import io.replog.http.request.BodyCollector;
+import io.replog.http.request.QueryParameters;
 import io.replog.http.request.RequestBody;
 import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.response.MemoryBudget;
 import io.replog.http.response.ReaderThreads;
 import io.replog.http.route.Permission;
 import io.replog.http.route.Route;
@@ -40,6 +42,7 @@ import io.replog.trust.Caller;
 import io.replog.trust.Scope;
 import jakarta.inject.Named;
 import jakarta.inject.Singleton;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -69,6 +72,7 @@ public final class AppendEndpoint {
   private final AppendTraces traces;
   private final RequestAuthenticator authenticator;
   private final RequestBody bodies;
+  private final MemoryBudget memory;
   private final ListResponses lists;
   private final ReadableLog log;
   private final ReadExecutor readers;
@@ -84,6 +88,7 @@ public final class AppendEndpoint {
       Renewals renewals,
       RequestAuthenticator authenticator,
       RequestBody bodies,
+      MemoryBudget memory,
       ListResponses lists,
       ReadableLog log,
       @Named(ReaderThreads.READERS) ReadExecutor readers) {
@@ -96,6 +101,7 @@ public final class AppendEndpoint {
     this.renewals = renewals;
     this.authenticator = authenticator;
     this.bodies = bodies;
+    this.memory = memory;
     this.lists = lists;
     this.log = log;
     this.readers = readers;
@@ -125,6 +131,9 @@ public final class AppendEndpoint {
       return Exchange.rejected(request, authenticator.denial(caller, needed));
     }
     var headers = new NettyHttpHeaders(request.headers(), ConversionService.SHARED);
+    if (route.path().equals(StreamPath.WRITES)) {
+      return beginShared(request, route, headers, caller, connection);
+    }
     Refusal.Overloaded full = node.overloaded();
     if (full != null) {
       metrics.recordShed();
@@ -168,6 +177,20 @@ public final class AppendEndpoint {
     }
     int limit = write.isImport() ? MAX_IMPORT_BYTES : route.maxBodyBytes();
     var body = bodies.collector(request, limit, write.isBinary());
+    return new AppendExchange<>(this, write, request, headers, caller, connection, body);
+  }
+
+  /** An overloaded node still parses such a request, because its refusal renews the streams. */
+  private Exchange beginShared(
+      HttpRequest request,
+      Route route,
+      HttpHeaders headers,
+      Caller caller,
+      ClientConnection connection) {
+    Forwarder.rejectIfPartitioned(headers, node.faults());
+    var _ = QueryParameters.of(request.uri(), List.of());
+    var write = new SharedWrite(node, headers, caller, authenticator, readers, memory);
+    var body = bodies.collector(request, route.maxBodyBytes(), false);
     return new AppendExchange<>(this, write, request, headers, caller, connection, body);
   }
 

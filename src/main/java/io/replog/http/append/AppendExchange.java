@@ -131,6 +131,7 @@ final class AppendExchange<O> extends Exchange {
   @Override
   protected void release() {
     isReleased = true;
+    write.release();
     if (waiting == null) {
       body.release();
     } else {

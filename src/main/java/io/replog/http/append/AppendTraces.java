@@ -1,6 +1,7 @@
 package io.replog.http.append;
 
 import io.micronaut.http.HttpHeaders;
+import io.netty.handler.codec.http.HttpMethod;
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendOutcome.Appended;
 import io.replog.http.forward.ForwardedRequest;
@@ -11,6 +12,7 @@ import jakarta.annotation.PreDestroy;
 import jakarta.inject.Singleton;
 import java.net.URI;
 import java.time.Instant;
+import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -32,6 +34,9 @@ final class AppendTraces {
 
   /** W3C Trace Context asks for this many characters of {@code tracestate} to be passed on. */
   private static final int MAX_STATE_LENGTH = 512;
+
+  /** A valid header has 55 characters. A long one must not keep a standby from forwarding. */
+  private static final int MAX_TRACEPARENT_LENGTH = 128;
 
   /**
    * Maximum number of appends whose copies are watched until all are on disk. Further appends get
@@ -81,6 +86,17 @@ final class AppendTraces {
     }
     Traced trace = new Traced(parent, state(headers), Instant.now());
     return SpanExporter.isSampled(trace) ? trace : null;
+  }
+
+  /** Returns a write to streams for the active master, with the named headers and the trace. */
+  static ForwardedRequest forwarded(
+      HttpMethod method, String path, HttpHeaders given, List<String> names, byte[] body) {
+    var selected = ForwardedRequest.select(given, names);
+    String parent = given.get(TRACEPARENT);
+    if (parent != null && parent.length() <= MAX_TRACEPARENT_LENGTH) {
+      selected.set(TRACEPARENT, parent);
+    }
+    return withState(new ForwardedRequest(method, path, selected, body, null, true), given);
   }
 
   /** Adds the client's {@code tracestate}, unless it would make the head too long to forward. */

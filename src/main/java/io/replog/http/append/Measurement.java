@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The metrics and the trace of one write, from its parsed body to its outcome. */
 final class Measurement {
-  final long beganNanos = System.nanoTime();
+  final long beganNanos;
   private final AppendMetrics metrics;
   private final AppendTraces traces;
   private final AppendTraces.@Nullable Traced trace;
@@ -16,11 +16,32 @@ final class Measurement {
 
   Measurement(
       AppendMetrics metrics, AppendTraces traces, Write.Parsed<?> write, HttpHeaders headers) {
+    this.beganNanos = System.nanoTime();
     this.metrics = metrics;
     this.traces = traces;
     this.trace = traces.start(headers);
     this.count = write.count();
     this.size = write.size();
+  }
+
+  /** Measures one of the writes of a shared request. Only the whole request has a trace. */
+  private Measurement(Measurement whole, int count, long size) {
+    this.beganNanos = whole.beganNanos;
+    this.metrics = whole.metrics;
+    this.traces = whole.traces;
+    this.trace = null;
+    this.count = count;
+    this.size = size;
+    this.isAbandoned = whole.isAbandoned;
+  }
+
+  Measurement ofPart(int partCount, long partSize) {
+    return new Measurement(this, partCount, partSize);
+  }
+
+  /** Ends the trace of a request whose parts are counted. */
+  void finishTrace(AppendMetrics.Outcome outcome) {
+    traces.finish(trace, outcome);
   }
 
   /** Notes that the wait ends because the client has disconnected, or has closed its output. */

@@ -4,7 +4,11 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.micronaut.http.HttpHeaders;
+import io.replog.core.stream.Offset;
+import io.replog.core.stream.Producer;
+import io.replog.core.stream.StatedSettings;
 import io.replog.core.stream.StreamBody;
+import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamSettings;
 import io.replog.core.stream.TextForms;
 import io.replog.core.stream.Utf8;
@@ -50,6 +54,34 @@ final class StreamInput {
       throw ProblemException.invalid(text.whyNotFor(type));
     }
     return stored;
+  }
+
+  /**
+   * Returns the append of a body.
+   *
+   * @param type ignored without a body
+   * @throws IllegalArgumentException with a message for the client
+   */
+  static StreamRequest.Append append(
+      @Nullable String type,
+      byte[] bytes,
+      boolean closes,
+      @Nullable Producer producer,
+      @Nullable String seq,
+      @Nullable Offset ifMatch,
+      StatedSettings stated) {
+    if (bytes.length == 0) {
+      return new StreamRequest.Append(
+          null, StreamBody.EMPTY, closes, producer, seq, ifMatch, null, stated, null);
+    } else if (type == null) {
+      throw new IllegalArgumentException("an append needs the Content-Type of its stream");
+    }
+    StreamBody body = body(type, bytes);
+    if (body.isEmpty()) {
+      throw new IllegalArgumentException("the JSON array must have at least one element");
+    }
+    return new StreamRequest.Append(
+        type, body, closes, producer, seq, ifMatch, forms(type, bytes, body), stated, null);
   }
 
   /** Returns JSON in UTF-8, lines of JSON without marks, and any other body as it is. */

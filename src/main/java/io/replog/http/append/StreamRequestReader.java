@@ -15,7 +15,6 @@ import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRequest.Action;
 import io.replog.core.stream.StreamRequest.ForkOf;
 import io.replog.core.stream.StreamSettings;
-import io.replog.core.stream.TextForms;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.CapHeaders;
 import io.replog.http.request.ContentType;
@@ -72,7 +71,7 @@ final class StreamRequestReader {
       List.of("w", "expectedSequence", "body", "import", "offset", "before", "last", "limit");
 
   /** The largest whole number that JavaScript keeps exactly. */
-  private static final long MAX_NUMBER = (1L << 53) - 1;
+  static final long MAX_NUMBER = (1L << 53) - 1;
 
   private static final Pattern NUMBER = Pattern.compile("0|[1-9][0-9]{0,15}");
 
@@ -191,24 +190,12 @@ final class StreamRequestReader {
     Producer producer = producer();
     String seq = header(SEQ, RowChange::checkSeq);
     boolean closes = closes();
-    if (bytes.length == 0) {
-      if (!closes) {
-        throw ProblemException.invalid(
-            "the body is empty; send data, or close the stream with " + CLOSED + ": true");
-      }
-      return new StreamRequest.Append(
-          null, StreamBody.EMPTY, true, producer, seq, ifMatch(), null, settings());
+    if (bytes.length == 0 && !closes) {
+      throw ProblemException.invalid(
+          "the body is empty; send data, or close the stream with " + CLOSED + ": true");
     }
-    String type = contentType();
-    if (type == null) {
-      throw ProblemException.invalid("an append needs the Content-Type of its stream");
-    }
-    StreamBody body = StreamInput.body(type, bytes);
-    if (body.isEmpty()) {
-      throw ProblemException.invalid("the JSON array must have at least one element");
-    }
-    TextForms text = StreamInput.forms(type, bytes, body);
-    return new StreamRequest.Append(type, body, closes, producer, seq, ifMatch(), text, settings());
+    String type = bytes.length == 0 ? null : contentType();
+    return StreamInput.append(type, bytes, closes, producer, seq, ifMatch(), settings());
   }
 
   private static Offset offsetIn(byte[] sent) {
@@ -242,7 +229,7 @@ final class StreamRequestReader {
     return Offset.parse(isQuoted ? text.substring(1, text.length() - 1) : text);
   }
 
-  private static String checkRetention(String value) {
+  static String checkRetention(String value) {
     if (!value.equalsIgnoreCase("log")) {
       throw new IllegalArgumentException(RETENTION + " must be log, or left out");
     }
@@ -256,11 +243,12 @@ final class StreamRequestReader {
 
   private @Nullable String contentType() {
     String type = header(HttpHeaders.CONTENT_TYPE, Function.identity());
-    if (type == null || type.isEmpty()) {
-      return null;
-    }
+    return type == null || type.isEmpty() ? null : checkType(type);
+  }
+
+  static String checkType(String type) {
     if (!MEDIA_TYPE.matcher(StreamSettings.checkContentType(type)).matches()) {
-      throw ProblemException.invalid("Content-Type must be a media type, such as text/plain");
+      throw new IllegalArgumentException("Content-Type must be a media type, such as text/plain");
     }
     return type;
   }
@@ -301,20 +289,20 @@ final class StreamRequestReader {
   }
 
   private @Nullable Long number(String name, long min, long max) {
-    return header(
-        name,
-        text -> {
-          long value = NUMBER.matcher(text).matches() ? Long.parseLong(text) : -1;
-          if (value < min || value > max) {
-            throw new IllegalArgumentException(
-                "%s must be a whole number from %d to %d, without a sign or leading zeros"
-                    .formatted(name, min, max));
-          }
-          return value;
-        });
+    return header(name, text -> wholeNumber(name, text, min, max));
   }
 
-  private static long millis(String time) {
+  static long wholeNumber(String name, String text, long min, long max) {
+    long value = NUMBER.matcher(text).matches() ? Long.parseLong(text) : -1;
+    if (value < min || value > max) {
+      throw new IllegalArgumentException(
+          "%s must be a whole number from %d to %d, without a sign or leading zeros"
+              .formatted(name, min, max));
+    }
+    return value;
+  }
+
+  static long millis(String time) {
     try {
       OffsetDateTime parsed = OffsetDateTime.parse(time.replace(' ', 'T'));
       int yearInUtc = parsed.withOffsetSameInstant(ZoneOffset.UTC).getYear();

@@ -20,6 +20,9 @@ import io.replog.http.request.StreamPath;
 
 /** Maps the outcome of a write to a stream to the response of the Durable Streams protocol. */
 public final class StreamResponses {
+  static final String NEXT_OFFSET = "Stream-Next-Offset";
+  static final String EXPECTED_SEQ = "Producer-Expected-Seq";
+  static final String RECEIVED_SEQ = "Producer-Received-Seq";
   private static final String DISABLED = "replog.streams.enabled is false on the active master";
 
   private StreamResponses() {}
@@ -68,8 +71,8 @@ public final class StreamResponses {
               .header(PRODUCER_EPOCH, Long.toString(current));
       case StreamOutcome.ProducerGap(long expected, long received) ->
           problem(Kind.CONFLICT, "the next Producer-Seq is " + expected + ", not " + received)
-              .header("Producer-Expected-Seq", Long.toString(expected))
-              .header("Producer-Received-Seq", Long.toString(received));
+              .header(EXPECTED_SEQ, Long.toString(expected))
+              .header(RECEIVED_SEQ, Long.toString(received));
       case StreamOutcome.SourceNotFound(String source) ->
           problem(Kind.NOT_FOUND, "there is no stream " + StreamPath.of(source) + " to fork");
       case StreamOutcome.Invalid(String why) -> problem(Kind.INVALID_REQUEST, why);
@@ -120,7 +123,7 @@ public final class StreamResponses {
 
   private static MutableHttpResponse<?> withEnd(
       MutableHttpResponse<?> response, Offset next, boolean isClosed) {
-    response.header("Stream-Next-Offset", next.toString());
+    response.header(NEXT_OFFSET, next.toString());
     return isClosed ? response.header(CLOSED, "true") : response;
   }
 

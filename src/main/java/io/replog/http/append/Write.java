@@ -51,10 +51,13 @@ interface Write<O> {
   CompletableFuture<MutableHttpResponse<?>> finish(O outcome, Measurement measurement);
 
   /** Completes a response for the client, also one that the active master has made. */
-  void adapt(MutableHttpResponse<?> response);
+  default void adapt(MutableHttpResponse<?> response) {}
 
   /** Called if the write fails through no fault of its client, also before it reaches a master. */
   default void onFailed(Renewals renewals) {}
+
+  /** Called when the response is sent, or the connection is closed. */
+  default void release() {}
 
   /** Returns whether the node may take a later write before this one. */
   default boolean mayBeOvertaken() {

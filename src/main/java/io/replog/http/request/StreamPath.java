@@ -10,6 +10,7 @@ public final class StreamPath {
   public static final String READERS = "/v1/readers/";
   public static final String STARTS = "/v1/starts/";
   public static final String LIFETIMES = "/v1/lifetimes/";
+  public static final String WRITES = "/v1/writes";
   public static final String POLL = "/v1/poll";
   public static final String CLAIMS = "/v1/claims/";
   public static final String LEASES = "/v1/leases/";
@@ -89,8 +90,13 @@ public final class StreamPath {
     return PREFIX + StreamName.toPath(name);
   }
 
-  /** With a slash in a reader's name, a forwarded path would name another stream. */
-  private static String reader(String segment) {
+  /**
+   * Parses a reader's percent-encoded name. With a slash in it, a forwarded path would name another
+   * stream.
+   *
+   * @throws ProblemException 400
+   */
+  public static String reader(String segment) {
     try {
       String reader = StreamName.fromPath(segment);
       if (!reader.contains("/")) {

@@ -84,6 +84,7 @@ public final class RouteTable {
           write("DELETE", "/v1/readers/{reader}/{name}", READ, Label.POSITION)
               .taking(IF_MATCH)
               .with(Reach.POSITION),
+          write("POST", "/v1/writes", READ, Label.STREAM_WRITE).with(Reach.PREFIX),
           route("POST", "/v1/claims/{reader}", READ, Label.CLAIM).withBody(0).with(Reach.PREFIX),
           route("POST", "/v1/leases/{reader}/{name}", READ, Label.LEASE)
               .withBody(LEASE_BYTES)

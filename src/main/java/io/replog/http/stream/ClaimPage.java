@@ -7,20 +7,34 @@ import io.micronaut.http.HttpResponse;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamRow;
 import io.replog.http.problem.Problem;
+import io.replog.http.problem.ProblemException;
 import io.replog.http.response.ClientConnection;
 import io.replog.node.claim.Claim;
 import io.replog.replication.http.StreamBody;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Loads the page of a claim or a skip when the node asks for it, and keeps it for the response. */
+/**
+ * Loads the pages of a claim or a skip when the node asks for them, and keeps them for the
+ * response.
+ */
 final class ClaimPage implements Claim.Pages {
+  /** A response with several pages has at most this many bytes of data. */
+  private static final int MAX_BYTES = 1 << 20;
+
   private final StreamReads reads;
   private final ClientConnection client;
   private final PageLoader loader;
   private final int maxAppends;
+  private final Map<String, ReadResult> further = new ConcurrentHashMap<>();
   private volatile @Nullable ReadResult page;
+
+  /** Ends with the last page that the node has asked for. On the node's thread only. */
+  private CompletableFuture<?> loading = completedFuture(null);
 
   ClaimPage(StreamReads reads, ClientConnection client, int maxAppends) {
     this.reads = reads;
@@ -31,15 +45,55 @@ final class ClaimPage implements Claim.Pages {
 
   @Override
   public CompletableFuture<Claim.Extent> read(StreamRow row, Offset from, boolean isSingle) {
-    loader.release(); // the position may have moved while an earlier page was loaded
-    return completedFuture(new Start.At(from))
-        .thenComposeAsync(
-            start -> loader.read(row, start, isSingle ? 1 : maxAppends), client::execute)
-        .thenApply(
-            result -> {
-              page = result;
-              return extent(result);
-            });
+    CompletableFuture<Claim.Extent> first =
+        loading
+            .exceptionally(_ -> null) // the claim has handled that failure
+            .thenComposeAsync(
+                _ -> {
+                  loader.release(); // the position may have moved while an earlier page was loaded
+                  further.clear();
+                  return load(row, from, isSingle);
+                },
+                client::execute)
+            .thenApply(
+                result -> {
+                  page = result;
+                  return extent(result);
+                });
+    loading = first;
+    return first;
+  }
+
+  /** Loads one page after the other. After a page that fails, the later ones fail unread. */
+  @Override
+  public CompletableFuture<Claim.Extent> readMore(StreamRow row, Offset from, boolean isSingle) {
+    CompletableFuture<Claim.Extent> next =
+        loading
+            .thenComposeAsync(
+                _ -> {
+                  requireRoom();
+                  return load(row, from, isSingle);
+                },
+                client::execute)
+            .thenApply(
+                result -> {
+                  requireRoom();
+                  further.put(row.name(), result);
+                  return extent(result);
+                });
+    loading = next;
+    return next;
+  }
+
+  /** Returns the pages of the leases, each with further members. */
+  HttpResponse<?> response(
+      List<Claim.Grant> grants, Function<Claim.Grant, Map<String, ?>> members) {
+    List<ReadResult> pages =
+        grants.stream()
+            .map(grant -> further.getOrDefault(grant.name(), requireNonNull(page)))
+            .toList();
+    return JsonPages.all(
+        pages, i -> members.apply(grants.get(i)), reads.body(loader, client), false);
   }
 
   /** Returns the page that was read last, with further members. */
@@ -60,6 +114,16 @@ final class ClaimPage implements Claim.Pages {
             loader.close();
           }
         });
+  }
+
+  private CompletableFuture<ReadResult> load(StreamRow row, Offset from, boolean isSingle) {
+    return loader.read(row, new Start.At(from), isSingle ? 1 : maxAppends);
+  }
+
+  private void requireRoom() {
+    if (loader.heldBytes() > MAX_BYTES) {
+      throw new ProblemException(PageLoader.NO_MEMORY);
+    }
   }
 
   private static Claim.Extent extent(ReadResult result) {

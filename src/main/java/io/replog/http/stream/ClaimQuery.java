@@ -15,12 +15,15 @@ import java.util.List;
 /**
  * The path and the parameters of a claim.
  *
- * @param limit most appends in the page
+ * @param limit most appends in a page
+ * @param pages most pages; 0 for one page that is the whole response
  */
-record ClaimQuery(String reader, String prefix, Duration lease, Duration maxWait, int limit) {
+record ClaimQuery(
+    String reader, String prefix, Duration lease, Duration maxWait, int limit, int pages) {
   private static final long DEFAULT_MS = 30_000;
   private static final long MIN_LEASE_MS = 1000;
   private static final int DEFAULT_LIMIT = 100;
+  private static final int MAX_PAGES = 256;
 
   /**
    * Parses a request.
@@ -30,16 +33,17 @@ record ClaimQuery(String reader, String prefix, Duration lease, Duration maxWait
   static ClaimQuery of(HttpRequest<?> request) {
     if (request.getContentLength() > "null".length()) { // some clients send that or {} for no body
       throw ProblemException.invalid(
-          "a claim has no body; put prefix, lease, wait and limit into the query");
+          "a claim has no body; put prefix, lease, wait, limit and pages into the query");
     }
     QueryParameters query =
-        QueryParameters.of(request, List.of("prefix", "lease", "wait", "limit"));
+        QueryParameters.of(request, List.of("prefix", "lease", "wait", "limit", "pages"));
     return new ClaimQuery(
         StreamPath.claimant(StreamPath.CLAIMS, request.getUri().getRawPath()),
         prefix(request, query),
         Duration.ofMillis(query.wholeNumber("lease", MIN_LEASE_MS, Claim.MAX_MILLIS, DEFAULT_MS)),
         query.maxWait("wait", DEFAULT_MS),
-        (int) query.wholeNumber("limit", 1, Links.PAGE_APPENDS, DEFAULT_LIMIT));
+        (int) query.wholeNumber("limit", 1, Links.PAGE_APPENDS, DEFAULT_LIMIT),
+        (int) query.wholeNumber("pages", 1, MAX_PAGES, 0));
   }
 
   /** Rejects what a worker would wait for in vain. */

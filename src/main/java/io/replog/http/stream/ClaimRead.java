@@ -7,6 +7,7 @@ import io.replog.http.response.ClientConnection;
 import io.replog.node.claim.Claim;
 import io.replog.node.claim.Claims;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
@@ -29,7 +30,8 @@ final class ClaimRead {
   CompletableFuture<HttpResponse<?>> start(Claims claims) {
     Claims.Ticket ticket =
         claims.claim(
-            new Claim(query.reader(), query.prefix(), query.lease(), page),
+            new Claim(
+                query.reader(), query.prefix(), query.lease(), Math.max(1, query.pages()), page),
             outcome -> client.execute(() -> finish(outcome)));
     pending.closeWhenDone(ticket);
     pending.closeWhenDone(client.after(query.maxWait(), ticket::endWait));
@@ -53,11 +55,16 @@ final class ClaimRead {
 
   private HttpResponse<?> response(Claim.Outcome outcome) {
     return switch (outcome) {
-      case Claim.Leased(int attempt, String lease, _) ->
-          page.response(
-              Map.of("attempt", attempt, "lease", lease, "leaseMs", query.lease().toMillis()));
+      case Claim.Leased(List<Claim.Grant> grants, _) when query.pages() > 0 ->
+          page.response(grants, this::members);
+      case Claim.Leased(List<Claim.Grant> grants, _) -> page.response(members(grants.getFirst()));
       case Claim.NoWork() -> ListResponses.uncached(HttpResponse.noContent());
       case Claim.Refusal refusal -> ClaimRouting.response(refusal);
     };
+  }
+
+  private Map<String, ?> members(Claim.Grant grant) {
+    return Map.of(
+        "attempt", grant.attempt(), "lease", grant.lease(), "leaseMs", query.lease().toMillis());
   }
 }

@@ -15,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.function.IntFunction;
 import tools.jackson.core.JsonGenerator;
 
 /**
@@ -31,10 +32,21 @@ final class JsonPages {
 
   /** Returns an object with the array {@code pages}. */
   static MutableHttpResponse<?> all(List<ReadResult> results, PageBody body, boolean mayCompress) {
+    return all(results, _ -> Map.of(), body, mayCompress);
+  }
+
+  /**
+   * Like {@link #all(List, PageBody, boolean)}, with further members for the page at each index.
+   */
+  static MutableHttpResponse<?> all(
+      List<ReadResult> results,
+      IntFunction<Map<String, ?>> more,
+      PageBody body,
+      boolean mayCompress) {
     body.add("{\"pages\":[");
     for (int i = 0; i < results.size(); i++) {
       body.add(i == 0 ? "" : ",");
-      add(results.get(i), Map.of(), body);
+      add(results.get(i), more.apply(i), body);
     }
     body.add("]}");
     return body.sendWith(head().header("Vary", "Accept-Encoding"), mayCompress);

@@ -31,6 +31,20 @@ public interface StreamApi {
       ReadExecutor readers);
 
   /**
+   * Like {@link #write} for each request, but they take one place in the queue, and the writes to
+   * one stream keep their order.
+   *
+   * @param requests at least one
+   * @param onResult gets the outcomes in the order of the requests, once each has its own
+   */
+  Cancellable writeAll(
+      List<StreamRequest> requests,
+      Consumer<List<StreamOutcome>> onResult,
+      Executor via,
+      Runnable onTaken,
+      ReadExecutor readers);
+
+  /**
    * Looks a stream up once this node has applied {@code atLeast}. The result is only as new as that
    * sequence: a reader that needs the newest state passes the sequence of a read index.
    *

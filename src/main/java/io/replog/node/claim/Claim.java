@@ -4,15 +4,17 @@ import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamRow;
 import io.replog.node.read.Doubt;
 import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A worker's request for the next page of any stream under a prefix.
+ * A worker's request for the next pages of any streams under a prefix, one for each stream.
  *
  * @param lease how long the reader's other workers do not get that stream
+ * @param maxPages the claim waits only for the first page
  */
-public record Claim(String reader, String prefix, Duration lease, Pages pages) {
+public record Claim(String reader, String prefix, Duration lease, int maxPages, Pages pages) {
   /** The longest lease, and the longest pause. */
   public static final long MAX_MILLIS = 3_600_000;
 
@@ -27,6 +29,16 @@ public record Claim(String reader, String prefix, Duration lease, Pages pages) {
      *     stream
      */
     CompletableFuture<Extent> read(StreamRow row, Offset from, boolean isSingle);
+
+    /**
+     * Like {@link #read}, but keeps the earlier pages. {@link Claims} asks for all further pages at
+     * once.
+     *
+     * @return fails if the response has no room for the page
+     */
+    default CompletableFuture<Extent> readMore(StreamRow row, Offset from, boolean isSingle) {
+      return read(row, from, isSingle);
+    }
   }
 
   /**
@@ -41,13 +53,19 @@ public record Claim(String reader, String prefix, Duration lease, Pages pages) {
   public sealed interface Outcome {}
 
   /**
-   * The lease has begun, for the page that was read last.
+   * The leases have begun, each for the page of its stream that was read last.
+   *
+   * @param giveBack ends the leases if the pages cannot be sent; any thread may run it
+   */
+  public record Leased(List<Grant> grants, Runnable giveBack) implements Outcome {}
+
+  /**
+   * The lease of one stream.
    *
    * @param attempt counts this master's leases at that position, from 1
    * @param lease the id for a {@link LeaseAction}
-   * @param giveBack ends the lease if the page cannot be sent; any thread may run it
    */
-  public record Leased(int attempt, String lease, Runnable giveBack) implements Outcome {}
+  public record Grant(String name, int attempt, String lease) {}
 
   /** The wait is over, and every stream with work is leased or passed over. */
   public record NoWork() implements Outcome {}

@@ -12,8 +12,11 @@ import io.replog.node.read.Doubt;
 import io.replog.node.read.ReadIndex;
 import io.replog.node.read.View;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.concurrent.Future;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -30,6 +33,11 @@ import org.jspecify.annotations.Nullable;
 public final class Claims {
   /** How long claims pass over a stream that could not be read. */
   private static final Duration FAILURE_PAUSE = Duration.ofSeconds(1);
+
+  /** How long a page that is ready waits for the further ones, which may lie in the archive. */
+  private static final Duration WAIT_FOR_MORE_PAGES = Duration.ofMillis(100);
+
+  private record ReservedPage(Lease lease, CompletableFuture<Claim.Extent> extent) {}
 
   private final Node node;
   private final NodeLoop loop;
@@ -233,36 +241,101 @@ public final class Claims {
   private void read(Pool pool, Ticket ticket, @Nullable StreamRow row) {
     if (row != null && isFree(pool, row)) {
       pool.endWaiting(ticket);
-      ticket.reserved = leases.reserve(pool.reader, row);
+      ReservedPage page = reserve(pool, ticket, row, ticket.claim.pages()::read);
       var _ =
-          ticket
-              .claim
-              .pages()
-              .read(row.forReads(), row.position(pool.reader), ticket.reserved.isIsolated())
-              .whenComplete(
-                  (page, failure) -> loop.execute(() -> onRead(pool, ticket, page, failure)));
+          page.extent()
+              .whenComplete((_, failure) -> loop.execute(() -> onRead(pool, ticket, failure)));
     }
   }
 
-  private void onRead(Pool pool, Ticket ticket, Claim.Extent page, @Nullable Throwable failure) {
-    checkRole(); // the id of a lease must have the epoch in which this node leads
-    Lease lease = ticket.reserved;
-    ticket.reserved = null;
-    if (lease == null) {
+  private ReservedPage reserve(Pool pool, Ticket ticket, StreamRow row, Claim.Pages pages) {
+    Lease lease = leases.reserve(pool.reader, row);
+    var extent = pages.read(row.forReads(), row.position(pool.reader), lease.isIsolated());
+    ticket.reserved.add(new ReservedPage(lease, extent));
+    return ticket.reserved.getLast();
+  }
+
+  private void onRead(Pool pool, Ticket ticket, @Nullable Throwable failure) {
+    checkRole();
+    if (ticket.reserved.isEmpty()) {
       return; // the claim has ended meanwhile
     }
-    if (failure != null) {
-      ticket.withoutWork = new Claim.Unreadable(failure);
-      leases.giveBack(lease, FAILURE_PAUSE);
+    if (failure == null) {
+      readMore(pool, ticket);
+      return;
     }
-    if (failure == null && leases.isHeld(lease)) {
-      LeaseId id = leases.start(lease, node.cluster().epoch(), page, ticket.claim.lease());
-      Runnable giveBack = () -> loop.execute(() -> leases.giveBack(lease, Duration.ZERO));
-      answer(ticket, new Claim.Leased(id.attempt(), id.toString(), giveBack));
-    } else if (failure != null && ticket.isLongOverdue()) {
+    ticket.withoutWork = new Claim.Unreadable(failure);
+    leases.giveBack(ticket.reserved.removeFirst().lease(), FAILURE_PAUSE);
+    if (ticket.isLongOverdue()) {
       answer(ticket, ticket.withoutWork);
     } else {
       enqueue(pool, ticket);
+    }
+  }
+
+  /** Adds the pages that are there. Each other claim that waits still gets a stream. */
+  private void readMore(Pool pool, Ticket ticket) {
+    while (ticket.reserved.size() < ticket.claim.maxPages()
+        && pool.queue.size() > pool.waiting.size()
+        && leases.size() < limits.leases()) {
+      StreamRow row = node.streams().row(pool.queue.takeFirst());
+      if (row != null && isFree(pool, row)) {
+        var _ = reserve(pool, ticket, row, ticket.claim.pages()::readMore);
+      }
+    }
+    var all =
+        CompletableFuture.allOf(
+            ticket.reserved.stream().map(ReservedPage::extent).toArray(CompletableFuture[]::new));
+    if (all.isDone()) {
+      lease(pool, ticket);
+      return;
+    }
+    ReservedPage first = ticket.reserved.getFirst();
+    Runnable leaseOnce =
+        () -> {
+          checkRole(); // the id of a lease must have the epoch in which this node leads
+          if (ticket.reserved.contains(first)) {
+            lease(pool, ticket);
+          }
+        };
+    NodeLoop.Timer timer = loop.schedule(WAIT_FOR_MORE_PAGES, leaseOnce);
+    var _ =
+        all.whenComplete(
+            (_, _) ->
+                loop.execute(
+                    () -> {
+                      timer.cancel();
+                      leaseOnce.run();
+                    }));
+  }
+
+  /** Starts the leases of the pages that are ready. The other streams keep their turns. */
+  private void lease(Pool pool, Ticket ticket) {
+    List<Lease> started = new ArrayList<>();
+    List<Claim.Grant> grants = new ArrayList<>();
+    List<Lease> unread = new ArrayList<>();
+    for (ReservedPage page : ticket.reserved) {
+      Lease lease = page.lease();
+      if (page.extent().state() != Future.State.SUCCESS) {
+        unread.addFirst(lease);
+      } else if (leases.isHeld(lease)) {
+        LeaseId id =
+            leases.start(
+                lease, node.cluster().epoch(), page.extent().resultNow(), ticket.claim.lease());
+        started.add(lease);
+        grants.add(new Claim.Grant(lease.name, id.attempt(), id.toString()));
+      }
+    }
+    ticket.reserved.clear();
+    for (Lease lease : unread) {
+      leases.giveBack(lease, Duration.ZERO);
+      pool.queue.moveToFront(lease.name);
+    }
+    if (grants.isEmpty()) {
+      enqueue(pool, ticket);
+    } else {
+      Runnable giveBack = () -> started.forEach(lease -> leases.giveBack(lease, Duration.ZERO));
+      answer(ticket, new Claim.Leased(grants, () -> loop.execute(giveBack)));
     }
   }
 
@@ -279,9 +352,8 @@ public final class Claims {
       pool.open.remove(ticket);
       pool.claimedNanos = loop.nanoTime();
     }
-    if (ticket.reserved != null) {
-      leases.giveBack(ticket.reserved, Duration.ZERO);
-      ticket.reserved = null;
+    while (!ticket.reserved.isEmpty()) {
+      leases.giveBack(ticket.reserved.removeFirst().lease(), Duration.ZERO);
     }
   }
 
@@ -313,8 +385,8 @@ public final class Claims {
     /** Null once the claim is answered or withdrawn. */
     private @Nullable Pool pool;
 
-    /** Set while a page is read. */
-    private @Nullable Lease reserved;
+    /** The streams whose pages are being read. */
+    private final List<ReservedPage> reserved = new ArrayList<>();
 
     private Outcome withoutWork = new Claim.NoWork();
     private boolean isOverdue;

@@ -65,6 +65,13 @@ final class WorkQueue {
     }
   }
 
+  /** Gives a stream of the queue the next turn. */
+  void moveToFront(String name) {
+    if (names.contains(name)) {
+      names.addFirst(name);
+    }
+  }
+
   String takeFirst() {
     String name = names.getFirst();
     remove(name);

@@ -11,6 +11,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,6 +78,11 @@ public final class RequestQueue {
         };
     via.execute(() -> context.loop().executeWithLowPriority(() -> afterDelay(append)));
     return handle;
+  }
+
+  /** Goes on with a write that has had its place in the queue, after the current task. */
+  void resume(Supplier<Cancellable> request, Consumer<Refusal> onRefused) {
+    execute(() -> start(_ -> request.get(), onRefused, new DeferredCancellation()));
   }
 
   /** Runs any other request on the node's thread. */

@@ -260,9 +260,10 @@ public final class StreamWrites {
 
   /** A client may repeat the creation of a stream with caps while compaction is paused. */
   private boolean needsFence(StreamRequest request) {
-    if (request.action() instanceof Create create && !create.caps().isNone()) {
+    Create create = request.creation();
+    if (create != null && !create.caps().isNone()) {
       StreamRow row = overlay.row(request.name());
-      return row == null || row.settings().caps().isNone();
+      return row == null || (request.action() instanceof Create && row.settings().caps().isNone());
     }
     return request.action() instanceof StreamRequest.Cut;
   }
@@ -346,6 +347,7 @@ public final class StreamWrites {
     }
     StreamOutcome success = write.outcome(); // the callback must not keep the frame in memory
     upkeep.uses().claimRoom();
+    boolean creates = request.creation() != null && overlay.row(request.name()) == null;
     long first = log.nextSequence();
     Cancellable handle =
         log.append(append, outcome -> onResult.accept(outcomeOf(outcome, success)));
@@ -353,7 +355,7 @@ public final class StreamWrites {
     if (hasSequence && write.digest() != null) {
       context.localLog().streams().recent().onSequenced(log.nextSequence() - 1, write.digest());
     }
-    if (hasSequence && request.action() instanceof Create) {
+    if (hasSequence && creates) {
       upkeep.onCreated(request.name());
     } else if (hasSequence && request.action() instanceof SetLifetime) {
       upkeep.onLifetimeChanged(request.name());

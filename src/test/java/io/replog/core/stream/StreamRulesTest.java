@@ -154,7 +154,15 @@ class StreamRulesTest {
   private static StreamRequest.Append stating(StatedSettings stated) {
     var producer = new Producer("p", 0, 0);
     return new StreamRequest.Append(
-        StreamRequests.TEXT, StreamRequests.body("a"), false, producer, null, null, null, stated);
+        StreamRequests.TEXT,
+        StreamRequests.body("a"),
+        false,
+        producer,
+        null,
+        null,
+        null,
+        stated,
+        null);
   }
 
   @Test

@@ -32,6 +32,7 @@ import java.io.InputStreamReader;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -80,7 +81,8 @@ class PrefixTokenTest {
   void everyRouteRefusesItButThoseOfItsOwnStreams() {
     for (Route route : RouteTable.ROUTES) {
       if (route.permission() != Permission.OPEN
-          && !List.of("/v1/streams", "/v1/poll", "/v1/pools").contains(route.path())) {
+          && !List.of("/v1/streams", "/v1/poll", "/v1/pools", "/v1/writes")
+              .contains(route.path())) {
         String query = route.path().endsWith("{reader}") ? "?prefix=caf" : "";
         Answer other = send(api, route.method(), route.path().replaceAll("\\{[^}]*}", "1") + query);
         assertThat(other.status()).as(route.name()).isEqualTo(403);
@@ -105,6 +107,34 @@ class PrefixTokenTest {
             .isEqualTo("not-found");
       }
     }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"append, 404 403 401 404 403 403", "read, 403 403 401 404 403 403"})
+  void eachSharedWriteNeedsTheRoleAndThePrefixThatItNeedsAlone(String role, String statuses) {
+    tokens = Tokens.parse(FILE.replace("append", role));
+    String body =
+        """
+        {"writes":[
+          {"stream":"café+/1","append":[1]},
+          {"stream":"other","append":[1]},
+          {"stream":"other","append":[1],"key":"k"},
+          {"stream":"café+/1","reader":"r","position":"-1"},
+          {"stream":"other","reader":"r","position":"-1"},
+          {"stream":"other","create":{}}]}\
+        """;
+
+    Answer answer =
+        api.send(
+            api.request("/v1/writes", "Authorization", "Bearer " + TOKEN)
+                .POST(BodyPublishers.ofString(body))
+                .build());
+
+    assertThat((List<?>) answer.json().get("results"))
+        .map(result -> ((Map<?, ?>) result).get("status").toString())
+        .containsExactly(statuses.split(" ", -1));
+    assertThat(streams.requests).hasSize(role.equals("read") ? 1 : 2);
+    assertThat(streams.requests).allMatch(request -> request.name().equals("café+/1"));
   }
 
   @ParameterizedTest

@@ -8,8 +8,10 @@ import io.replog.history.ReadExecutor;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.api.StreamApi;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -27,6 +29,9 @@ public final class RecordedStreams implements StreamApi {
   public volatile CompletableFuture<StreamOutcome> outcome =
       CompletableFuture.completedFuture(new StreamOutcome.NotFound());
 
+  /** The outcomes of shared writes by their streams, where they differ from {@link #outcome}. */
+  public final Map<String, StreamOutcome> outcomes = new ConcurrentHashMap<>();
+
   public void answer(StreamOutcome next) {
     outcome = CompletableFuture.completedFuture(next);
   }
@@ -43,6 +48,26 @@ public final class RecordedStreams implements StreamApi {
     CompletableFuture<StreamOutcome> chosen = outcome;
     requests.add(request);
     var _ = chosen.thenAccept(onResult);
+    onTaken.run();
+    return () -> {};
+  }
+
+  @Override
+  public Cancellable writeAll(
+      List<StreamRequest> writes,
+      Consumer<List<StreamOutcome>> onResult,
+      Executor via,
+      Runnable onTaken,
+      ReadExecutor readers) {
+    CompletableFuture<StreamOutcome> chosen = outcome;
+    requests.addAll(writes);
+    var _ =
+        chosen.thenAccept(
+            one ->
+                onResult.accept(
+                    writes.stream()
+                        .map(write -> outcomes.getOrDefault(write.name(), one))
+                        .toList()));
     onTaken.run();
     return () -> {};
   }

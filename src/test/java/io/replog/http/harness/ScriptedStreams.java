@@ -185,6 +185,16 @@ public final class ScriptedStreams implements StreamApi {
   }
 
   @Override
+  public Cancellable writeAll(
+      List<StreamRequest> writes,
+      Consumer<List<StreamOutcome>> onResult,
+      Executor via,
+      Runnable onTaken,
+      ReadExecutor readers) {
+    throw new AssertionError("a read has written " + writes);
+  }
+
+  @Override
   public Cancellable write(
       StreamRequest request,
       Consumer<StreamOutcome> onResult,

@@ -82,6 +82,7 @@ class RouteStatusTest {
       PUT /v1/starts/s -1 text/plain
       PUT,DELETE /v1/lifetimes/s
       POST /v1/poll?wait=0 {"streams":{"s":"-1"}}
+      POST /v1/writes {"writes":[{"stream":"s","append":[1]}]}
       GET /v1/streams
       GET,PUT,DELETE /v1/readers/r/s -1 text/plain
       GET,PUT /v1/readers/r/other/s -1 text/plain

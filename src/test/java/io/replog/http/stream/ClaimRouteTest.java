@@ -12,6 +12,7 @@ import io.replog.http.harness.Api.Answer;
 import io.replog.http.harness.ApiDocument;
 import io.replog.http.harness.FakeNode;
 import io.replog.http.harness.ScriptedStreams;
+import io.replog.http.response.MemoryBudget;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.MasterApi;
 import io.replog.node.claim.Claims;
@@ -89,6 +90,30 @@ class ClaimRouteTest {
         .containsPattern("replog_claims_expired_total\\S* 1")
         .containsPattern("replog_claims_queued_streams\\S*reader=\"mailer\"\\S* 2");
     assertThat(claim(api, ORDERS).join().json()).containsEntry("base64", "eHh4".repeat(100_000));
+  }
+
+  @Test
+  void aClaimOfManyPagesGetsThoseThatFitAMebibyte() {
+    for (String name : List.of("a", "b", "c", "d", "e")) {
+      streams.create("orders/" + name, "text/plain");
+      streams.append("orders/" + name, "x".repeat(name.equals("a") ? 1 : 400_000));
+    }
+
+    Answer first = claim(api, ORDERS + "&pages=256").join();
+
+    assertThat(namesIn(first)).containsExactly("orders/a", "orders/b", "orders/c");
+    assertThat(first.body()).contains("\"attempt\":1", "\"leaseMs\":30000");
+    ApiDocument.of(api).assertDeclared("POST", "/v1/claims/{reader}", first);
+    assertThat(namesIn(claim(api, ORDERS + "&pages=1").join())).containsExactly("orders/d");
+    assertThat(namesIn(claim(api, ORDERS + "&pages=9").join())).containsExactly("orders/e");
+    assertThat(claim(api, ORDERS + "&pages=9&wait=0").join().status()).isEqualTo(204);
+    assertThat(claim(api, ORDERS + "&pages=257").join().body()).contains("from 1 to 256");
+    await().until(() -> api.bean(MemoryBudget.class).usedBytes() == 0);
+  }
+
+  private static List<Object> namesIn(Answer answer) {
+    return ((List<?>) answer.json().get("pages"))
+        .stream().<Object>map(page -> ((Map<?, ?>) page).get("name")).toList();
   }
 
   @Test

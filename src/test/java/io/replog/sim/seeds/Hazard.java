@@ -51,6 +51,8 @@ public enum Hazard {
   WATCHES,
   /** A client imports batches whose messages have keys. */
   KEYED_IMPORTS,
+  /** The clients of {@link #STREAMS} send many writes in one request. */
+  SHARED_WRITES,
   /** Outages and pauses that are longer than a TTL, in a {@link MishapRun}. */
   OUTAGES,
   /** Small disks of unequal sizes that streams fill, in a {@link MishapRun}. */

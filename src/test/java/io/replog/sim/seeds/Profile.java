@@ -161,6 +161,15 @@ public record Profile(
       new Profile(
           "imports", 3, 3, Set.of(FAULTS, STOPS, Hazard.KEYED_IMPORTS), Duration.ofSeconds(40));
 
+  /** Has the shared writes of the {@link Swarm} without compaction, so its runs are far shorter. */
+  static final Profile SHARED =
+      new Profile(
+          "shared",
+          3,
+          3,
+          Set.of(FAULTS, Hazard.FAILING_DISKS, STOPS, Hazard.STREAMS, Hazard.SHARED_WRITES),
+          LENGTH);
+
   /** Has the lifetimes of the {@link Swarm} without compaction, so its runs are far shorter. */
   static final Profile LIFETIMES =
       new Profile(
@@ -203,7 +212,7 @@ public record Profile(
 
   private static Stream<Profile> known() {
     return Stream.of(
-            List.of(Swarm.PROFILE, LIFETIMES, WATCHES, IMPORTS),
+            List.of(Swarm.PROFILE, LIFETIMES, WATCHES, IMPORTS, SHARED),
             ALL,
             WITH_COMPACTION,
             WITH_ABSENCES,

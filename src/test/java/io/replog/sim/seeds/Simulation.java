@@ -391,6 +391,9 @@ public final class Simulation {
     clients.start(clientCount);
     if (profile.has(Hazard.STREAMS)) {
       clients.poseAsStreams();
+      if (profile.has(Hazard.SHARED_WRITES)) {
+        streams.shareRequests();
+      }
       streams.start(profile.length());
       if (KeyFlood.isIn(profile, seed)) {
         streams.flood(profile.length());

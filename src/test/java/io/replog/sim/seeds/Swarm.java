@@ -25,6 +25,7 @@ import static io.replog.sim.seeds.Hazard.MEMBERS;
 import static io.replog.sim.seeds.Hazard.OLD_DAMAGE;
 import static io.replog.sim.seeds.Hazard.PRODUCERS;
 import static io.replog.sim.seeds.Hazard.ROLLOUTS;
+import static io.replog.sim.seeds.Hazard.SHARED_WRITES;
 import static io.replog.sim.seeds.Hazard.SICK_MASTERS;
 import static io.replog.sim.seeds.Hazard.SICK_SECONDARIES;
 import static io.replog.sim.seeds.Hazard.SLOW_CORE;
@@ -61,7 +62,8 @@ public final class Swarm {
    * Half of the seeds draw each of these, after everything else. So a new feature at the end of
    * this list changes only the runs that draw it.
    */
-  private static final List<Hazard> LAST_FEATURES = List.of(LIFETIMES, WATCHES, KEYED_IMPORTS);
+  private static final List<Hazard> LAST_FEATURES =
+      List.of(LIFETIMES, WATCHES, KEYED_IMPORTS, SHARED_WRITES);
 
   static final List<Hazard> FEATURES =
       Stream.concat(FIRST_FEATURES.stream(), LAST_FEATURES.stream()).toList();

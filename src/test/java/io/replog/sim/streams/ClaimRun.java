@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * fail leases, also ones that have ended. They die, overrun their leases and withdraw claims. An
  * operator views pools, retries, skips and resets. Masters are killed, paused and cut off. Some
  * streams always have more work, fail with every worker, or cannot be read. With an odd seed, a
- * queue has room for two names.
+ * queue has room for two names. In a fifth of the seeds, a claim takes three pages.
  */
 public final class ClaimRun {
   /** Stands for a profile in {@link Mutation#LIST}. */
@@ -59,6 +59,7 @@ public final class ClaimRun {
   private final SplittableRandom random;
   private final Scenario scenario;
   private final ClaimLimits limits;
+  private final int maxPages;
   private final ClaimInvariants checks = new ClaimInvariants();
   private final ClaimLeaseModel leases = new ClaimLeaseModel();
   private final Map<Node, Claims> claimsOfProcess = new HashMap<>();
@@ -70,6 +71,7 @@ public final class ClaimRun {
   public ClaimRun(long seed) {
     this.random = new SplittableRandom(seed);
     this.scenario = new Scenario(2, 2, seed);
+    this.maxPages = seed % 10 >= 8 ? 3 : 1;
     this.limits = seed % 2 == 0 ? ClaimLimits.DEFAULT : new ClaimLimits(3, 1000, 100);
   }
 
@@ -282,19 +284,37 @@ public final class ClaimRun {
       again.run();
       return;
     }
-    Page page = new Page(master);
-    Claim claim = new Claim(reader, prefix, Duration.ofMillis(1000 + random.nextInt(500)), page);
+    Map<String, Page> pages = new HashMap<>();
+    Claim claim =
+        new Claim(
+            reader,
+            prefix,
+            Duration.ofMillis(1000 + random.nextInt(500)),
+            maxPages,
+            (row, from, isSingle) -> {
+              pages.put(row.name(), new Page(master));
+              return pages.get(row.name()).read(row, from, isSingle);
+            });
     Map<Reading, Long> before = checks.acknowledged();
     Consumer<Claim.Outcome> onOutcome =
         outcome -> {
           met.add(outcome.getClass().getSimpleName());
-          if (outcome instanceof Claim.Leased(int attempt, String id, _)) {
+          for (Claim.Grant grant :
+              outcome instanceof Claim.Leased leased ? leased.grants() : List.<Claim.Grant>of()) {
+            Page page = pages.get(grant.name());
             Reading key = new Reading(reader, page.row.name(), page.row.id());
             checks.leased(
                 master, claim, key, page.from, key.name().equals(RESET) ? Map.of() : before);
-            Job job = new Job(key, page.from.n(), page.next.n(), id, claim.lease(), attempt);
+            Job job =
+                new Job(
+                    key,
+                    page.from.n(),
+                    page.next.n(),
+                    grant.lease(),
+                    claim.lease(),
+                    grant.attempt());
             leases.leased(master, job);
-            met.addAll(List.of(master.id(), key.name(), "attempt " + attempt));
+            met.addAll(List.of(master.id(), key.name(), "attempt " + grant.attempt()));
             handle(job, page);
           }
           again.run();

@@ -18,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.stream.IntStream;
@@ -155,7 +156,7 @@ class ClaimsTest {
             pages
                 .read(row, from, isSingle)
                 .whenComplete((page, _) -> sizes.add(page.next().n() - from.n()));
-    Claim claim = new Claim("reader", "o/", Duration.ofSeconds(1), ofWorker);
+    Claim claim = new Claim("reader", "o/", Duration.ofSeconds(1), 1, ofWorker);
 
     var _ = claims.claim(claim, _ -> {});
     scenario.pass(Duration.ofSeconds(2));
@@ -230,6 +231,28 @@ class ClaimsTest {
         .containsExactly(tuple("o/", 1L, 1L));
   }
 
+  @Test
+  void aClaimOfManyPagesTakesWhatIsThereAndLeavesASlowPageItsTurn() {
+    begin(ClaimLimits.DEFAULT);
+    List.of("o/a", "o/b", "o/c", "o/d", "o/e").forEach(this::create);
+    view("o/"); // a scan sorts the names
+    Claim.Pages pages =
+        (row, _, _) ->
+            row.name().equals("o/c")
+                ? new CompletableFuture<>()
+                : completedFuture(new Claim.Extent(row.end(), false));
+
+    Claim.Outcome outcome =
+        scenario.answer(
+            done -> claims.claim(new Claim("reader", "o/", Duration.ofHours(1), 4, pages), done));
+
+    assertThat(((Claim.Leased) outcome).grants())
+        .extracting(Claim.Grant::name)
+        .containsExactly("o/a", "o/b", "o/d");
+    claim("next", "o/");
+    assertThat(answers).containsExactly("next o/c");
+  }
+
   private void begin(ClaimLimits limits) {
     scenario.start();
     Executor scanner =
@@ -277,11 +300,14 @@ class ClaimsTest {
         };
     Claims.Ticket ticket =
         claims.claim(
-            new Claim("reader", prefix, Duration.ofHours(1), pages),
+            new Claim("reader", prefix, Duration.ofHours(1), 1, pages),
             outcome -> {
               answers.add(
                   worker + " " + (outcome instanceof Claim.Leased ? stream.get() : outcome));
-              lease = outcome instanceof Claim.Leased leased ? leased.lease() : null;
+              lease =
+                  outcome instanceof Claim.Leased leased
+                      ? leased.grants().getFirst().lease()
+                      : null;
             });
     scenario.pass(Duration.ofMillis(100));
     return ticket;

@@ -62,6 +62,21 @@ public final class RandomStreamWrites {
     return burst;
   }
 
+  /** Returns the writes of one shared request. Some of its appends create their streams. */
+  List<StreamWrite> shared(StreamModel model) {
+    List<StreamWrite> all = new ArrayList<>(burst(model));
+    all.addAll(burst(model));
+    String name = name();
+    boolean json = isJson(model.live(name));
+    Numbered producer = random.nextBoolean() ? producer(model.live(name)) : null;
+    all.add(
+        random.nextInt(all.size() + 1),
+        new Append(
+                name, json, body(json), oneIn(15), producer, null, oneIn(5) ? offset(null) : null)
+            .creating(name.equals(EXPIRING) ? Long.valueOf(2) : null));
+    return all;
+  }
+
   private StreamWrite write(String name, StreamModel model, String source) {
     Plain stream = model.live(name);
     if (stream == null ? !oneIn(4) : oneIn(15)) {

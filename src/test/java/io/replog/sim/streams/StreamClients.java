@@ -4,6 +4,7 @@ import io.replog.core.AppendOutcome;
 import io.replog.core.stream.Producer;
 import io.replog.core.stream.SplitBodies;
 import io.replog.core.stream.StreamOutcome;
+import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRow;
 import io.replog.node.api.StreamApi.Lookup;
 import io.replog.node.read.Doubt;
@@ -17,6 +18,7 @@ import io.replog.sim.replication.Invariants;
 import io.replog.sim.streams.StreamWrite.Numbered;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -52,6 +54,7 @@ public final class StreamClients {
   private final Set<String> processed = new HashSet<>();
   private long confirmations;
   private boolean stopped;
+  private boolean shares;
 
   public StreamClients(
       SimClock clock,
@@ -72,6 +75,11 @@ public final class StreamClients {
   /** Begins between 100 and 400 operations, spread over the given time. */
   public void start(Duration length) {
     next(2 * length.toNanos() / (100L << random.nextInt(3)));
+  }
+
+  /** Lets half of the bursts share one request. */
+  public void shareRequests() {
+    shares = true;
   }
 
   /** Adds a {@link KeyFlood}, which makes the run several times as long. */
@@ -150,6 +158,8 @@ public final class StreamClients {
           if (!stopped) {
             if (random.nextInt(3) == 0) {
               read(writes.name());
+            } else if (shares && random.nextBoolean() && isWorthTrying()) {
+              sendShared(writes.shared(history.now()), chooseMaster());
             } else if (isWorthTrying()) {
               SimNode master = chooseMaster();
               boolean together = random.nextBoolean();
@@ -190,7 +200,7 @@ public final class StreamClients {
           }
           invariants.beforeAnswer(node);
           trace.note(node.id() + " answers " + write + ": " + outcome);
-          onOutcome(write, attempt, outcome, attempts);
+          var _ = onOutcome(write, attempt, outcome, attempts, 0);
           then.accept(outcome);
           if (outcome instanceof StreamOutcome.Deleted
               || outcome instanceof StreamOutcome.Created) {
@@ -210,8 +220,46 @@ public final class StreamClients {
             t -> asReader(node, t));
   }
 
-  private void onOutcome(
-      StreamWrite write, StreamHistory.Attempt attempt, StreamOutcome outcome, int attempts) {
+  /**
+   * Each write must get the answer that it could get alone, after the earlier ones to its stream.
+   */
+  private void sendShared(List<StreamWrite> shared, SimNode node) {
+    if (!node.up()) {
+      return;
+    }
+    trace.note(node.id() + " is asked for all of " + shared);
+    var attempts = shared.stream().map(write -> history.sent(write, clock.nowNanos())).toList();
+    Owed request = new Owed(node, node.incarnation(), attempts);
+    owed.add(request);
+    Consumer<List<StreamOutcome>> onResult =
+        outcomes -> {
+          if (!owed.remove(request)) {
+            throw new Violation("S3", shared + " got two answers from " + node.id());
+          }
+          invariants.beforeAnswer(node);
+          trace.note(node.id() + " answers " + shared + ": " + outcomes);
+          count("shared request");
+          Map<String, Integer> versions = new HashMap<>();
+          for (int i = 0; i < shared.size(); i++) {
+            StreamWrite write = shared.get(i);
+            int notBefore = versions.getOrDefault(write.name(), 0);
+            versions.put(
+                write.name(), onOutcome(write, attempts.get(i), outcomes.get(i), 1, notBefore));
+          }
+        };
+    List<StreamRequest> requests = shared.stream().map(write -> write.request(null)).toList();
+    node.node()
+        .streams()
+        .writeAll(requests, onResult, Runnable::run, () -> {}, task -> asReader(node, task));
+  }
+
+  /** Takes and returns a version as {@link StreamHistory#answered} does. */
+  private int onOutcome(
+      StreamWrite write,
+      StreamHistory.Attempt attempt,
+      StreamOutcome outcome,
+      int attempts,
+      int notBefore) {
     if (outcome instanceof StreamOutcome.Failed(AppendOutcome cause)) {
       count(cause.getClass().getSimpleName());
       if (cause instanceof AppendOutcome.Refused
@@ -219,11 +267,11 @@ public final class StreamClients {
         history.wroteNothingElse(attempt);
       }
       retry(write, attempts);
-      return;
+      return notBefore;
     }
     String answer = describe(outcome);
     clock.note(answer.hashCode());
-    history.answered(attempt, answer);
+    int version = history.answered(attempt, answer, notBefore);
     boolean forks = write instanceof StreamWrite.Create create && create.fork() != null;
     count(forks && answer.contains(" new ") ? "fork" : answer.replaceFirst(" [0-9].*", ""));
     if (random.nextInt(write.name().equals(KeyFlood.STREAM) ? 200 : 5) == 0) {
@@ -232,6 +280,7 @@ public final class StreamClients {
     if (random.nextInt(10) == 0) {
       retry(write, attempts); // as if the answer was lost
     }
+    return version;
   }
 
   /** Sends a request that never writes, and whose answer tells whether the stream exists. */
@@ -372,7 +421,14 @@ public final class StreamClients {
     if (next != null) {
       processed.addAll(appends.subList(stream.indexOf(from), stream.indexOf(next)));
       if (!stopped && random.nextInt(3) > 0) {
-        later(3_000_000, () -> send(new StreamWrite.Store(name, next, from), chooseMaster(), 1));
+        var store = new StreamWrite.Store(name, next, from);
+        // the first position may need a read of the log, and the second one never does
+        var back = new StreamWrite.Store(name, StreamModel.BEGINNING, next);
+        later(
+            3_000_000,
+            shares && random.nextInt(3) == 0
+                ? () -> sendShared(List.of(store, back), chooseMaster())
+                : () -> send(store, chooseMaster(), 1));
       }
     }
   }

@@ -16,6 +16,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -146,7 +147,27 @@ public final class StreamHistory {
 
   /** Checks a final answer. An attempt without one may take effect at any later time. */
   public void answered(Attempt attempt, String answer) {
-    List<Version> during = versions.subList(attempt.firstVersion, versions.size());
+    var _ = answered(attempt, answer, 0);
+  }
+
+  /**
+   * Checks the answer to an attempt that must follow another one.
+   *
+   * @param notBefore what this method has returned for that attempt
+   * @return the earliest version that fits the answer
+   */
+  int answered(Attempt attempt, String answer, int notBefore) {
+    int first = Math.max(attempt.firstVersion, notBefore);
+    List<Version> during = versions.subList(first, versions.size());
+    int earliest =
+        IntStream.range(0, during.size())
+            .filter(
+                i ->
+                    during.get(i).model().allows(attempt.write, answer)
+                        || (during.get(i).causes().contains(attempt)
+                            && during.get(i).answerTo(attempt.write).equals(answer)))
+            .findFirst()
+            .orElse(0);
     List<Version> written =
         during.stream()
             .filter(version -> version.causes().contains(attempt))
@@ -159,7 +180,7 @@ public final class StreamHistory {
     }
     if (!written.isEmpty()) {
       open.remove(attempt);
-      return;
+      return first + earliest;
     }
     if (during.stream().noneMatch(v -> v.model().allows(attempt.write, answer))) {
       throw new Violation(
@@ -174,6 +195,7 @@ public final class StreamHistory {
                       .toList()));
     }
     wroteNothingElse(attempt);
+    return first + earliest;
   }
 
   /** Checks that every change has another cause than an attempt that is known not to be it. */
@@ -337,12 +359,19 @@ public final class StreamHistory {
       return false;
     }
     return switch (write) {
-      case Create create -> first.is("create") && create.closed() == closes && fits(create, first);
+      case Create create ->
+          first.is("create")
+              && !texts.getLast().has("producer")
+              && !texts.getLast().has("seq")
+              && create.closed() == closes
+              && fits(create, first);
       case Append append ->
-          continues(first)
+          (now().streams().containsKey(append.name())
+                  ? continues(first)
+                  : first.is("create") && texts.size() == 2 && fits(append.create(), first))
               && append.close() == closes
-              && Objects.equals(append.seq(), first.fields().get("seq"))
-              && Objects.equals(producerOf(append), first.fields().get("producer"));
+              && Objects.equals(append.seq(), texts.getLast().fields().get("seq"))
+              && Objects.equals(producerOf(append), texts.getLast().fields().get("producer"));
       case StreamWrite.Store store ->
           (StreamWrite.READER + "," + StreamModel.stored(store.offset()))
               .equals(first.fields().get("reader"));

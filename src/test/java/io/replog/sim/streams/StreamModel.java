@@ -150,6 +150,13 @@ public record StreamModel(Map<String, Plain> streams) {
     if (write instanceof Create create) {
       return answers(create, stream);
     }
+    if (stream == null && write instanceof Append append && append.create() != null) {
+      String refusal = answer(append, created(append.create(), List.of(ZEROS)));
+      boolean isOfOtherStream = append.ifMatch() != null && !stored(append.ifMatch()).equals(ZEROS);
+      return refusal != null
+          ? Set.of(refusal)
+          : isOfOtherStream ? Set.of("WrongOffset " + ZEROS) : Set.of();
+    }
     if (stream == null || stream.gone()) {
       return Set.of(stream == null ? "NotFound" : "Gone");
     }
@@ -196,6 +203,11 @@ public record StreamModel(Map<String, Plain> streams) {
         write.name(),
         switch (write) {
           case Create create -> created(create, offsets);
+          case Append append when old == null ->
+              after(
+                  created(append.create(), offsets.stream().limit(1).toList()),
+                  append,
+                  offsets.stream().skip(1).toList());
           case Append append -> after(old, append, offsets);
           case Store store -> old.with(stored(store.offset()), false);
           case Delete _ -> old.with(old.reader(), true);

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import io.replog.core.stream.Caps;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.Producer;
+import io.replog.core.stream.StatedSettings;
 import io.replog.core.stream.StreamBody;
 import io.replog.core.stream.StreamRequest;
 import java.time.Duration;
@@ -37,8 +38,26 @@ public sealed interface StreamWrite {
       boolean close,
       @Nullable Numbered producer,
       @Nullable String seq,
-      @Nullable String ifMatch)
-      implements StreamWrite {}
+      @Nullable String ifMatch,
+      @Nullable Create create)
+      implements StreamWrite {
+    public Append(
+        String name,
+        boolean json,
+        @Nullable String body,
+        boolean close,
+        @Nullable Numbered producer,
+        @Nullable String seq,
+        @Nullable String ifMatch) {
+      this(name, json, body, close, producer, seq, ifMatch, null);
+    }
+
+    /** Returns this append, which then also creates an absent stream. */
+    Append creating(@Nullable Long ttlSeconds) {
+      var empty = new Create(name, json, null, false, ttlSeconds, null, false);
+      return new Append(name, json, body, close, producer, seq, ifMatch, empty);
+    }
+  }
 
   /** Stores the position of the stream's only reader. */
   record Store(String name, String offset, String ifMatch) implements StreamWrite {}
@@ -76,7 +95,10 @@ public sealed interface StreamWrite {
                   a.close(),
                   a.producer() == null ? null : producer(a.producer()),
                   a.seq(),
-                  offset(a.ifMatch()));
+                  offset(a.ifMatch()),
+                  null,
+                  StatedSettings.NONE,
+                  a.create() == null ? null : a.create().request(null).creation());
           case Store s ->
               new StreamRequest.StoreReader(READER, offset(s.offset()), offset(s.ifMatch()));
           case Delete _ -> new StreamRequest.Delete();

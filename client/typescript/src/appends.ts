@@ -155,8 +155,6 @@ export class Appends {
     let numbers = keyId ? { id: keyId, epoch: 0, number: 0 } : this.#producer.take(name);
     let wasSeen = this.#cluster.seen.has(name);
     const beforeForgetting = () => (wasSeen ||= this.#cluster.seen.has(name));
-    let expected: string | null = null;
-    const onRefusal = (headers: Headers) => (expected = headers.get("Producer-Expected-Seq"));
     // only then does a repetition or a fence show that somebody else has this id
     const isSentOnce = () => !keyId && !call.doubt?.elapsedMs && !call.doubt?.mayBeResent;
     let [conflict, hasNewId] = [undefined as ReplogError | undefined, false];
@@ -166,7 +164,7 @@ export class Appends {
       const { id, epoch, number } = numbers;
       const headers = { "Content-Type": type, "If-Match": at, "Producer-Id": id, "Producer-Epoch": `${epoch}`, "Producer-Seq": `${number}` };
       try {
-        stored = await this.#cluster.send("POST", path, { ...call, headers, body, isInDoubt, beforeForgetting, onRefusal }, storedOf);
+        stored = await this.#cluster.send("POST", path, { ...call, headers, body, isInDoubt, beforeForgetting }, storedOf);
         break;
       } catch (error) {
         isInDoubt = error instanceof OutcomeUnknownError;
@@ -182,8 +180,6 @@ export class Appends {
           numbers = this.#producer.beginEpoch(name);
         } else if (isInDoubt || number === 0 || error instanceof StreamClosedError || !isRefusal(error, 400, 409)) {
           throw error;
-        } else {
-          continuity?.noteRefusal(numbers, expected);
         }
         if (numbers.number > 0) numbers = this.#producer.beginEpoch(name); // the stream is new, or may have forgotten the number; any other refusal comes again
       }

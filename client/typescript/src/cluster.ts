@@ -36,10 +36,6 @@ export interface Call {
    * `mayBeResent` says that the runtime may have sent the last attempt twice.
    */
   doubt?: { elapsedMs?: () => number; mayBeResent?: boolean };
-  /** Gets the headers of each response whose status is not 2xx. */
-  onRefusal?: (headers: Headers) => void;
-  /** Returns the error that the call's last failure stands for. */
-  explain?: (error: ReplogError) => ReplogError;
   /** Runs before the client forgets a stream because of a 404. */
   beforeForgetting?: () => void;
   /** Returns the body for the attempt after a failure. */
@@ -129,8 +125,7 @@ export class Cluster {
       const value = await this.#repeat(request);
       if (call.stream) this.seen.note(call.stream, method !== "DELETE" || !path.startsWith("/v1/stream/"));
       return value;
-    } catch (thrown) {
-      const cause = call.explain && thrown instanceof ReplogError ? call.explain(thrown) : thrown;
+    } catch (cause) {
       if (call.stream && isRefusal(cause, 404)) {
         call.beforeForgetting?.();
         this.seen.note(call.stream, false);
@@ -280,10 +275,7 @@ export class Cluster {
       if (!chunks) forget();
     }
     this.#membership.note(url, answer.headers.get(CLUSTER_HEADER));
-    if (answer.status < 200 || answer.status >= 300) {
-      request.onRefusal?.(answer.headers);
-      return refusal(url, answer, stream);
-    }
+    if (answer.status < 200 || answer.status >= 300) return refusal(url, answer, stream);
     try {
       return { value: request.parse(answer) };
     } catch (error) {

@@ -17,14 +17,12 @@ export function confirmationOf(answer: Answer): Confirmation {
 
 /**
  * Checks each batch of a producer against its last one. Within an epoch, the numbers do that: a stream that has lost a batch refuses
- * the next number. With another id or epoch, a node checks the last batch's receipt. Without a receipt, that request is a read, which checks the offset.
+ * the next number. With another id or epoch, a node checks the last batch's receipt.
  */
 export class Continuity {
   readonly #cluster: Cluster;
   readonly #name: string;
   #last: (Numbers & Confirmation) | undefined;
-  /** The stream remembers the producer, but not its last batch. */
-  #isSetBack = false;
 
   constructor(cluster: Cluster, name: string) {
     this.#cluster = cluster;
@@ -39,15 +37,10 @@ export class Continuity {
     if (this.#last && !this.#continues(numbers)) await this.#require(this.#last, call);
   }
 
-  /** Takes the number that the stream expects. Without one, the stream remembers only an earlier epoch. */
-  noteRefusal(numbers: Numbers, expected: string | null): void {
-    if (this.#last && this.#continues(numbers)) this.#isSetBack = expected === null || (Number(expected) > 0 && Number(expected) <= this.#last.number);
-  }
-
   /** Every stream takes the number 0, also one that has lost the last batch since the first check. */
   async afterAppend(numbers: Numbers, { offset, receipt }: Confirmation, call: Call): Promise<void> {
     const earlier = this.#last;
-    [this.#last, this.#isSetBack] = [{ ...numbers, offset, receipt }, false];
+    this.#last = { ...numbers, offset, receipt };
     try {
       if (earlier && numbers.number === 0) await this.#require(earlier, call);
     } catch (cause) {
@@ -65,11 +58,9 @@ export class Continuity {
     const query = { offset: batch.offset, "replog-receipt": batch.receipt };
     try {
       const { receipt } = await this.#cluster.send("GET", `/v1/stream/${pathOf(this.#name)}`, { query, stream: this.#name, lane: "writes", turn, signal }, confirmationOf);
-      batch.receipt = receipt ?? batch.receipt;
+      batch.receipt = receipt;
     } catch (cause) {
       if (!isRefusal(cause, 410)) throw cause;
-      // With resumeOffset, the stream is past the offset, and a cap, a cut or retention has taken that part.
-      if (cause.problem.resumeOffset !== undefined && !this.#isSetBack) return;
       throw new GoneError(named(this.#name, `the stream has lost confirmed appends of this producer: ${cause.problem.detail}`), cause.problem, this.#name, { cause });
     }
   }

@@ -78,11 +78,6 @@ export function errorOf(problem: Problem, stream?: string, Kind = classOf(proble
   return new Kind(named(stream, `${problem.detail ?? problem.title} (HTTP ${problem.status})`), problem, stream);
 }
 
-/** Has no status, because an older node's 404, for example, says nothing about a stream. */
-export function tooOld(what: string, stream?: string, cause?: unknown): ReplogError {
-  return new ReplogError(named(stream, `${what} needs replog 0.12.0 or later, but an older node has answered`), undefined, stream, { cause });
-}
-
 function classOf(status: number): typeof ReplogError {
   const kinds: Record<number, typeof ReplogError> = { 404: NotFoundError, 410: GoneError, 412: OffsetMismatchError };
   return [421, 429, 502, 503, 504].includes(status) ? UnavailableError : (kinds[status] ?? ReplogError);

@@ -1,6 +1,6 @@
 // Reads a number of appends, backwards or forwards, each with its offset.
 import type { Call, Cluster } from "./cluster.js";
-import { isRefusal, named, tooOld } from "./errors.js";
+import { isRefusal, named } from "./errors.js";
 import type { CallOptions } from "./options.js";
 import { type Answer, documentOf } from "./outcomes.js";
 import { BEGINNING, EMPTY, NOW, type Page, bytesOf, offsetOf, pathOf } from "./pages.js";
@@ -50,11 +50,7 @@ export async function readHistory<T>(cluster: Cluster, stream: string, offset: s
   if (last === undefined && before !== undefined) throw refuse("before needs last, the number of appends to read");
   if (last !== undefined && limit !== undefined) throw refuse("give last to read backwards or limit to read forwards, not both");
   if (last !== undefined && offset !== BEGINNING) throw refuse("last takes no offset; the option before names the end of the page");
-  const get = async (query: Call["query"]) => {
-    const part = await cluster.send("GET", `/v1/stream/${pathOf(stream)}`, { query: { ...query, show: "appends" }, stream, lane: "reads", signal }, partOf<T>);
-    if (!part) throw tooOld("a read with last or limit", stream);
-    return part;
-  };
+  const get = (query: Call["query"]) => cluster.send("GET", `/v1/stream/${pathOf(stream)}`, { query: { ...query, show: "appends" }, stream, lane: "reads", signal }, partOf<T>);
   const whole = await (last === undefined ? forwards(get, offset, count("limit", limit, 1)) : backwards(get, before ?? NOW, count("last", last, 0)));
   const { appends, start, closed, skipped } = whole;
   return { stream, values: appends.flatMap((one) => one.values), data: joined(appends.map((one) => one.data)), offset: whole.offset, closed, skipped, start, appends };
@@ -83,11 +79,10 @@ function join<T>(older: Part<T>, newer: Part<T>): Part<T> {
   return { ...newer, start: older.start, skipped: older.skipped, appends: older.appends.concat(newer.appends) };
 }
 
-/** Returns nothing for the response of an older node, which ignores the parameters and sends other data. */
-function partOf<T>(answer: Answer): Part<T> | undefined {
+function partOf<T>(answer: Answer): Part<T> {
   const { headers } = answer;
   const [offset, start, closed] = [offsetOf(answer), headers.get("Replog-Start-Offset"), headers.has("Stream-Closed")];
-  if (!start) return undefined;
+  if (!start) throw new Error("the response has no Replog-Start-Offset");
   const wire = documentOf<{ appends: { offset: string; messages?: T[]; base64?: string }[] }>(answer, "appends");
   const appends = wire.appends.map((one) => ({ offset: one.offset, values: one.messages ?? [], data: bytesOf(one.base64) }));
   return { start, offset, appends, closed, skipped: Number(headers.get("Replog-Skipped")), isAtEnd: closed || headers.has("Stream-Up-To-Date") };

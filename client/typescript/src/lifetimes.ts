@@ -1,7 +1,7 @@
 // Changes when a stream expires. The client never repeats a change that may have succeeded, because that could undo somebody's later one.
 import type { Call, Cluster } from "./cluster.js";
 import { secondsOf } from "./creation.js";
-import { OutcomeUnknownError, ReplogError, isRefusal, named, tooOld } from "./errors.js";
+import { OutcomeUnknownError, named } from "./errors.js";
 import { info } from "./info.js";
 import type { CallOptions } from "./options.js";
 import { requireNoContent } from "./outcomes.js";
@@ -44,14 +44,8 @@ export async function changeLifetime(cluster: Cluster, name: string, { ttlSecond
     return has.ttlMs === (ttlSeconds && 1000 * ttlSeconds) && Object.is(Date.parse(has.expiresAt ?? ""), Date.parse(expiresAt ?? ""));
   };
   try {
-    await cluster.send(method, `/v1/lifetimes/${pathOf(name)}`, { ...call, headers, isRepeatable: false, explain: (error) => ofOldNode(name, error) }, requireNoContent);
+    await cluster.send(method, `/v1/lifetimes/${pathOf(name)}`, { ...call, headers, isRepeatable: false }, requireNoContent);
   } catch (error) {
     if (!(error instanceof OutcomeUnknownError && (await hasLifetime().catch(() => false)))) throw error;
   }
-}
-
-/** A node of 0.11.0 lacks the route. It answers 404, or 403 unless the token has the role for unknown routes. */
-function ofOldNode(name: string, error: ReplogError): ReplogError {
-  const lacksRoute = isRefusal(error, 403, 404) && (error.problem.needs === "operate" || error.problem.detail?.startsWith("there is no /v1/lifetimes/"));
-  return lacksRoute ? tooOld("a change of the lifetime", name, error) : error;
 }

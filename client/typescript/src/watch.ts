@@ -1,6 +1,6 @@
 // Watches the streams under a prefix. Each connection begins with the whole list, which the watcher compares with what it has yielded.
 import type { Call, Cluster } from "./cluster.js";
-import { ReplogError, isRefusal, tooOld } from "./errors.js";
+import { ReplogError, isRefusal } from "./errors.js";
 import { type ServerEvent, eventsOf } from "./events.js";
 import { type StreamInfo, type WireInfo, infoOf } from "./info.js";
 import { type Answer, fromJson } from "./outcomes.js";
@@ -79,10 +79,9 @@ export class Watcher implements AsyncIterable<Change> {
     try {
       return await this.#cluster.send("GET", "/v1/streams", call, chunksOf);
     } catch (error) {
-      if (isRefusal(error, 400) && error.message.includes('unknown parameter "live"')) throw tooOld("a watch", undefined, error);
       if (!isRefusal(error, 403)) throw error;
       if (mayRenew && this.#cluster.tokens.forget()) return this.#connect(signal, false);
-      throw new ReplogError(`${error.message}; a signed token needs the prefix in its list, and nodes of replog 0.12.0 or later`, error.problem);
+      throw new ReplogError(`${error.message}; a signed token needs the prefix in its list`, error.problem);
     }
   }
 

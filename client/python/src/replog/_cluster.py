@@ -88,7 +88,6 @@ class Request:
     was_seen: bool = False  # the client knew the stream at the call's start, or until its 404
     doubt: Stopwatch | None = None  # since the first such attempt began; a node remembers it only for a while
     body_after: Callable[[Request, ReplogError], bytes] | None = None  # returns the body of the next attempt
-    explain: Callable[[ReplogError], ReplogError | None] | None = None  # returns the error that a refusal stands for
     wants_events: bool = False  # an event stream arrives unread, as an EventStream that the caller must close
     timeout: float = 50  # longer than a node waits for a majority or its archive
     until: float = math.inf  # the deadline
@@ -103,7 +102,6 @@ class Request:
     failing_since: float = math.inf  # the call's first failure, or that of a call for which it has waited
     gates: list[Gate] = field(default_factory=list)  # other calls wait there for this one
     limit: TimeLimit | None = None  # of a producer's sender
-    refusal_headers: Mapping[str, str] = field(default_factory=dict)  # of the last response that was not 2xx
 
 
 def until(deadline: float | None) -> float:
@@ -352,11 +350,7 @@ class Cluster:
             return Failure(absence, error.was_sent, error.was_sent, is_untrusted=error.is_untrusted)
         self._membership.note(url, response.headers.get(HEADER))
         if not response.is_success:
-            request.refusal_headers = response.headers
-            failure = refusal(self.transport.describe(url), response, request.stream, request.method == "HEAD")
-            if request.explain:
-                failure.error = request.explain(failure.error) or failure.error
-            return failure
+            return refusal(self.transport.describe(url), response, request.stream, request.method == "HEAD")
         try:
             return parse(response)
         except (LookupError, TypeError, ValueError) as error:

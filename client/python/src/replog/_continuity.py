@@ -24,22 +24,16 @@ class Continuity:
     """Checks one batch against the producer's last one.
 
     Within an epoch, the numbers do that: a stream that has lost a batch refuses the next number. With another id or
-    epoch, a node checks the last batch's receipt. Without a receipt, that request is a read, which checks the offset.
+    epoch, a node checks the last batch's receipt.
     """
 
     def __init__(self, name: str, last: Batch | None, read: Callable[[Batch], Awaitable[httpx.Response]]) -> None:
         self.last = last
         self._name, self._read = name, read
-        self._is_set_back = False  # the stream remembers the producer, but not its last batch
 
     async def before_append(self, producer: Producer) -> None:
         if self.last and not self._continues(producer):
             self.last = replace(self.last, receipt=await self._require(self.last))
-
-    def note_refusal(self, producer: Producer, expected: str | None) -> None:
-        """Takes the number that the stream expects. Without one, the stream remembers only an earlier epoch."""
-        if self.last and self._continues(producer):
-            self._is_set_back = expected is None or 0 < int(expected) <= self.last.producer.number
 
     async def after_append(self, producer: Producer, headers: httpx.Headers) -> None:
         """Every stream takes the number 0, also one that has lost the last batch since the first check."""
@@ -59,10 +53,7 @@ class Continuity:
     async def _require(self, batch: Batch) -> str | None:
         """Returns the receipt for the next check, which the node renews after a restore that has spared the batch."""
         try:
-            return (await self._read(batch)).headers.get(_RECEIPT) or batch.receipt
+            return (await self._read(batch)).headers.get(_RECEIPT)
         except GoneError as error:
-            # With resumeOffset, the stream is past the offset, and a cap, a cut or retention has taken that part.
-            if self._is_set_back or "resumeOffset" not in error.problem:
-                text = f"the stream has lost confirmed appends of this producer: {error.problem.get('detail')}"
-                raise named(GoneError, text, self._name, error.problem) from error
-            return batch.receipt
+            text = f"the stream has lost confirmed appends of this producer: {error.problem.get('detail')}"
+            raise named(GoneError, text, self._name, error.problem) from error

@@ -69,11 +69,6 @@ def error_of(problem: Mapping[str, Any], stream: str | None = None) -> ReplogErr
     return named(kind, text_of(problem), stream, problem)
 
 
-def too_old(what: str, stream: str | None = None) -> ReplogError:
-    """Has no status, because an older node's 404, for example, says nothing about a stream."""
-    return named(ReplogError, f"{what} needs replog 0.12.0 or later, but an older node has answered", stream)
-
-
 def text_of(problem: Mapping[str, Any]) -> str:
     return f"{problem.get('detail') or problem.get('title')} (HTTP {problem['status']})"
 

@@ -10,7 +10,7 @@ from typing import Any, Protocol, overload
 import httpx
 
 from ._cluster import Cluster, Request
-from ._errors import DecodeError, GoneError, named, too_old
+from ._errors import DecodeError, GoneError, named
 from ._json import decode
 from ._pages import BEGINNING, NOW, Page, path_of
 
@@ -125,9 +125,7 @@ async def _backwards(get: _Get, before: str, last: int) -> _Part:
 
 def _part(name: str, response: httpx.Response) -> _Part:
     headers = response.headers
-    end, closed = headers["Stream-Next-Offset"], "Stream-Closed" in headers
-    if not (start := headers.get("Replog-Start-Offset")):  # the node has ignored the parameters, and sent other data
-        raise too_old("a read with last or limit", name)
+    start, end, closed = headers["Replog-Start-Offset"], headers["Stream-Next-Offset"], "Stream-Closed" in headers
     wire, cause = decode(response.content)
     if cause:
         raise named(DecodeError, cause, name)

@@ -6,7 +6,7 @@ The client never repeats a change that may have succeeded, because that could un
 from datetime import UTC, datetime
 
 from ._cluster import Cluster, Request, no_content, until
-from ._errors import OutcomeUnknownError, ReplogError, is_from_node, too_old
+from ._errors import OutcomeUnknownError
 from ._info import look_up
 from ._pages import path_of
 from ._streams import await_producers, checked_at, seconds_of, turn
@@ -57,7 +57,6 @@ async def _change(
     }
     method, path = "DELETE" if ttl is None and expires_at is None else "PUT", f"/v1/lifetimes/{path_of(name)}"
     request = Request(method, path, {}, headers, stream=name, is_write=True, is_repeatable=False, until=until(deadline))
-    request.explain = _of_old_node
     async with turn(cluster, name, request):
         await await_producers(cluster, name, request.until)
         try:
@@ -73,11 +72,3 @@ async def _has_lifetime(cluster: Cluster, name: str, ttl: int | None, expires_at
     except Exception:  # also of the user's token function; the caller learns that the outcome is unknown
         return False
     return (has.ttl, has.expires_at) == (ttl, expires_at)
-
-
-def _of_old_node(error: ReplogError) -> ReplogError | None:
-    """A node of 0.11.0 lacks the route. It answers 404, or 403 unless the token has the role for unknown routes."""
-    problem, detail = error.problem, str(error.problem.get("detail"))
-    lacks_route = problem.get("needs") == "operate" or detail.startswith("there is no /v1/lifetimes/")
-    is_old = lacks_route and error.status in (403, 404) and is_from_node(problem)
-    return too_old("a change of the lifetime", error.stream) if is_old else None

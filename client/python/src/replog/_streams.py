@@ -350,8 +350,6 @@ async def _send_once(
                     producer.take_new_id()
                 elif producer.number == 0 or error.status not in (400, 409):
                     raise
-                elif continuity:
-                    continuity.note_refusal(producer, request.refusal_headers.get("Producer-Expected-Seq"))
             if producer.number > 0:  # the stream is new, or may have forgotten the number; other refusals come again
                 producers.begin_epoch(producer)
         if response.status_code == 204 and not of_key and not request.is_in_doubt:

@@ -14,7 +14,7 @@ import httpx
 
 from ._cluster import Cluster, Request, until
 from ._connection import EventStream, NoResponse
-from ._errors import ReplogError, describe, is_from_node, too_old
+from ._errors import ReplogError, describe, is_from_node
 from ._events import EventParser
 from ._info import StreamInfo, info_of
 from ._outages import log
@@ -82,13 +82,11 @@ class _Watcher:
                 status = error.status if is_from_node(error.problem) else None
                 if self._cluster.is_over(end):
                     return None
-                if status == 400 and 'unknown parameter "live"' in str(error):
-                    raise too_old("a watch") from error
                 if status != 403:
                     await self._cluster.outlast(error, self._on_error, mishaps := mishaps + 1, end)
                 elif has_renewed or not (has_renewed := self._cluster.forget_token()):
-                    hint = "a signed token needs the prefix in its list, and nodes of replog 0.12.0 or later"
-                    raise ReplogError(f"{error}; {hint}", error.problem) from None
+                    text = f"{error}; a signed token needs the prefix in its list"
+                    raise ReplogError(text, error.problem) from None
 
     async def _read(self, events: EventStream, end: float) -> bytes:
         """Returns no bytes if the response has ended, has broken, or is silent."""

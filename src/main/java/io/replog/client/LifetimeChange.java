@@ -37,13 +37,7 @@ record LifetimeChange(NamedStream stream, Lifetime wanted, String at) {
     if (head.statusCode() == 204) {
       return node.body(head);
     }
-    ClientException error = node.errorFrom(head);
-    // a node that lacks the route names the path in a 404, or demands the role for unknown routes
-    boolean lacksRoute =
-        error instanceof ProblemException refused
-            && (String.valueOf(refused.problem().detail()).startsWith("there is no /v1/lifetimes/")
-                || "operate".equals(refused.problem().facts().get("needs")));
-    throw lacksRoute ? ProblemException.oldNode("A change of the lifetime", node) : error;
+    throw node.errorFrom(head);
   }
 
   /** Returns false if no node tells, and adds that failure to the change's. */

@@ -223,8 +223,6 @@ public final class NamedStream {
   /**
    * Changes when the stream expires; {@link Lifetime#UNLIMITED} keeps it. After a lost response,
    * the call looks the lifetime up, and fails with an unknown outcome unless it is the wanted one.
-   *
-   * @throws ProblemException with status 501 if the node is older than 0.12.0
    */
   public void setLifetime(Lifetime lifetime) throws ClientException {
     new LifetimeChange(this, lifetime, "").run(retries);
@@ -437,7 +435,7 @@ public final class NamedStream {
       if (expected[0].isEmpty()) {
         throw e;
       }
-      requireAppend(confirmed, expected[0].equals("0"));
+      requireAppend(confirmed);
       return null;
     } catch (LostAnswerException e) {
       // the stream may have stored the data before it forgot the producer, but not if it ends there
@@ -454,13 +452,11 @@ public final class NamedStream {
   }
 
   /**
-   * Checks that no deletion or restore has taken what a producer has written. A node checks the
-   * receipt, or without one the offset.
+   * Checks that no deletion or restore has taken what a producer has written.
    *
-   * @param isForgotten false if the stream remembers an earlier number of the producer
    * @throws ProblemException with status 410 if the stream has lost this append
    */
-  void requireAppend(Stored confirmed, boolean isForgotten) throws ClientException {
+  void requireAppend(Stored confirmed) throws ClientException {
     String receipt =
         confirmed.receipt.isEmpty() ? "" : "&replog-receipt=" + encode(confirmed.receipt);
     try {
@@ -470,13 +466,8 @@ public final class NamedStream {
       if (gone.status() != 410) {
         throw e;
       }
-      // with resumeOffset, the stream is past the offset, and a cap, a cut or retention has taken
-      // it
-      if (!isForgotten || !gone.facts().containsKey("resumeOffset")) {
-        String title = "The stream has lost confirmed appends of this producer";
-        throw new ProblemException(
-            new Problem(410, gone.name(), title, gone.detail(), gone.facts()));
-      }
+      String title = "The stream has lost confirmed appends of this producer";
+      throw new ProblemException(new Problem(410, gone.name(), title, gone.detail(), gone.facts()));
     }
   }
 

@@ -1,7 +1,5 @@
 package io.replog.client;
 
-import java.util.Map;
-
 /** The node rejected the request or could not complete it. {@link #problem} contains the reason. */
 public sealed class ProblemException extends ClientException permits StreamClosedException {
   private final transient Problem problem;
@@ -16,15 +14,6 @@ public sealed class ProblemException extends ClientException permits StreamClose
     this.problem = problem;
     String detail = problem.detail();
     this.description = detail == null || detail.equals(message) ? message : message + ": " + detail;
-  }
-
-  /** Returns the failure of a call that a node of 0.11.0 cannot serve. No call repeats it. */
-  static ProblemException oldNode(String what, Transport node) {
-    String title = what + " needs nodes of 0.12.0 or later";
-    String detail = "an older node has answered at " + node.url();
-    var failure = new ProblemException(new Problem(501, "old-node", title, detail, Map.of()));
-    failure.setFinal(false);
-    return failure;
   }
 
   public Problem problem() {

@@ -370,7 +370,6 @@ public final class ReplogClient implements AutoCloseable {
    * and after {@link #close}. It renews no TTL.
    *
    * @param prefix empty, or ends with a slash
-   * @throws ProblemException with status 501 if the node is older than 0.12.0
    */
   public void watch(String prefix, Predicate<StreamChange> listener) throws ClientException {
     watch(prefix, Failover.DEFAULT, new OutageListener() {}, listener);

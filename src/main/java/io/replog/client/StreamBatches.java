@@ -78,7 +78,7 @@ final class StreamBatches implements Producer.Target<byte[], String> {
     try {
       // every stream takes the number 0, also one that has lost the last batch since the check
       if (!confirmed.equals(NOTHING)) {
-        stream.requireAppend(confirmed, true);
+        stream.requireAppend(confirmed);
       }
     } catch (ClientException e) {
       var failure =

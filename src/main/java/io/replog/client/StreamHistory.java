@@ -13,7 +13,7 @@ import java.util.function.Consumer;
  * several requests. The batch of a producer is one append. This class is thread-safe.
  *
  * <p>Each call throws a {@link ProblemException} with status 410 if its offset is of other data or
- * the appends there are gone, and with status 501 if the node is older than 0.12.0.
+ * the appends there are gone.
  */
 public final class StreamHistory {
   /** A node sends at most this many appends in one response. */
@@ -134,11 +134,10 @@ public final class StreamHistory {
           HttpResponse<InputStream> head =
               NamedStream.request(node, "GET", stream.path() + "?" + query);
           StreamPage body = stream.pageIn(node, head);
-          // a node without this header has ignored the query, and has sent other appends
           String start =
               head.headers()
                   .firstValue("Replog-Start-Offset")
-                  .orElseThrow(() -> ProblemException.oldNode("A page of history", node));
+                  .orElseThrow(() -> node.badAnswer(head, "the page lacks its start offset"));
           HistoryPage page = HistoryPage.parse(node, head, start, body);
           if (page.appends().size() > appends) {
             throw node.badAnswer(head, "the page has more appends than the request allows");

@@ -114,10 +114,8 @@ final class StreamWatch {
     } catch (ProblemException e) {
       Problem problem = e.problem();
       String detail = problem.detail() == null ? "" : problem.detail();
-      if (problem.status() == 406) { // an old node has the list only as JSON
-        throw ProblemException.oldNode("A watch", node);
-      } else if (problem.status() == 403) { // an old node refuses every signed token
-        String hint = "a signed token needs the claim replog.list, and nodes of 0.12.0 or later";
+      if (problem.status() == 403) {
+        String hint = "a signed token needs the claim replog.list";
         throw new ProblemException(
             new Problem(
                 403,

@@ -271,19 +271,6 @@ class ProducerTest {
   }
 
   @Test
-  void aForgottenProducerGoesOnIfACapHasTakenItsOffset() throws Exception {
-    var producer = producerWithOneBatch();
-    node.answers(409, PROBLEM, "{}", Map.of("Producer-Expected-Seq", "0"));
-    node.answers(410, PROBLEM, "{\"resumeOffset\":\"8\"}");
-    node.answers(200, JSON, "{}", Map.of("Stream-Next-Offset", "9"));
-    node.answers(410, PROBLEM, "{\"resumeOffset\":\"8\"}");
-
-    assertThat(producer.send(new byte[1]).get()).isEqualTo("9");
-    assertThat(node.requests()).map(one -> one.header("Producer-seq")).endsWith("1", "", "0", "");
-    producer.close();
-  }
-
-  @Test
   void aCapDoesNotHideThatTheStreamRemembersAnEarlierNumber() throws Exception {
     var producer = producerWithOneBatch();
     node.answers(200, JSON, "{}", Map.of("Stream-Next-Offset", "7"));

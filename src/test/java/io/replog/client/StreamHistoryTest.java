@@ -98,8 +98,7 @@ class StreamHistoryTest {
   @Test
   void otherDataIsNeverTakenForThePage() {
     page(7, 9, true).answers(200, JSON, "[8,9]", Map.of("Stream-Next-Offset", "9"));
-    assertThatThrownBy(() -> history.last(5))
-        .hasMessage("A page of history needs nodes of 0.12.0 or later");
+    assertThatThrownBy(() -> history.last(5)).isInstanceOf(BadAnswerException.class);
 
     page(0, 9, true);
     assertThatThrownBy(() -> history.last(5)).isInstanceOf(BadAnswerException.class);

@@ -93,12 +93,7 @@ class StreamWatchTest {
 
     node.answers(403, PROBLEM, "{}");
     assertThatThrownBy(() -> client.watch("", this::note))
-        .hasStackTraceContaining("the claim replog.list, and nodes of 0.12.0");
-
-    node.answers(200, EVENTS, SYNCED);
-    node.answers(406, PROBLEM, "{}");
-    assertThatThrownBy(() -> client.watch("", this::note))
-        .hasMessage("A watch needs nodes of 0.12.0 or later");
+        .hasStackTraceContaining("the claim replog.list");
 
     node.answers(200, EVENTS, "event: stream\ndata:{}\n\n");
     assertThatThrownBy(() -> client.watch("", this::note)).isInstanceOf(BadAnswerException.class);

@@ -11,7 +11,6 @@ import io.replog.it.harness.PackageDriver.Call;
 import io.replog.it.harness.PackageDriver.Client;
 import io.replog.it.harness.PrintedPrograms;
 import io.replog.it.harness.Processes;
-import io.replog.it.harness.ReleasedJar;
 import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
 import io.replog.it.harness.Wait;
@@ -31,13 +30,11 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
  * Tests the pages, lifetimes and watches of Python and TypeScript on each runtime, where they need
- * a takeover, caps, or an older node.
+ * a takeover or caps.
  */
 @Tag("slow")
 @Timeout(400)
 class ChatCallsIT {
-  private static final String OPERATOR = "operator-0123456789abcdefghijklmnopqrst";
-  private static final String BACKEND = "backend-0123456789abcdefghijklmnopqrstu";
 
   @RegisterExtension static final Processes programs = Processes.ofAllTests();
   @RegisterExtension final Processes processes = Processes.ofOneTest();
@@ -116,43 +113,6 @@ class ChatCallsIT {
       client.with(Map.of("last", 1, "before", first), "read", name).error("GoneError");
       Json info = client.call("info", name).result();
       assertThat(info.number(info.has("maxAppends") ? "maxAppends" : "max_appends")).isEqualTo(3);
-    }
-  }
-
-  @Test
-  void besideAnOlderNodeEachCallNamesTheVersionOrWorks() throws IOException {
-    Path files = Files.createDirectories(processes.newDirectory("trust"));
-    String tokens =
-        "operator operate %s%nbackend append %s streams=chats/%n".formatted(OPERATOR, BACKEND);
-    TestCluster.Plan plan =
-        TestCluster.with(processes)
-            .secondaries(0)
-            .token(OPERATOR)
-            .setting("REPLOG_AUTH_TOKENS_FILE", "" + Files.writeString(files.resolve("t"), tokens))
-            .setting(
-                "REPLOG_CLUSTER_SECRET_FILE",
-                "" + Files.writeString(files.resolve("secret"), "s".repeat(40)))
-            .setting("REPLOG_TLS_REQUIRED", "false");
-    String url = "" + ReleasedJar.of("0.11.0", processes).start(plan).awaitActive().url();
-    for (PackageDriver driver : drivers) {
-      for (String token : List.of(OPERATOR, BACKEND)) {
-        Client client = driver.connect(Map.of("urls", url, "token", token));
-        String name = "chats/" + driver + "/" + client.id();
-        String end = client.with(Map.of("create", true), "append", name, "text").result().text();
-
-        for (Call call :
-            List.of(
-                client.with(Map.of("last", 1), "read", name),
-                client.with(Map.of("limit", 1), "read", name),
-                client.with(Map.of("ttlMs", 60_000), "setLifetime", name),
-                client.call("keep", name),
-                client.call("watch", "chats/"))) {
-          assertThat(call.error("ReplogError").text("text")).contains("needs replog 0.12.0");
-        }
-        client.with(Map.of("at", end), "fork", name, name + "/fork").result();
-        assertThat(client.call("info", name + "/fork").result().text("offset")).isEqualTo(end);
-        client.call("info", name + "/absent").error("NotFoundError");
-      }
     }
   }
 

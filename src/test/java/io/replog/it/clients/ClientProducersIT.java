@@ -128,13 +128,12 @@ class ClientProducersIT {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"this version", "0.11.0"})
-  void producersStoreEachValueOnceBesideLostResponsesAndATakeover(String version) throws Exception {
+  @ValueSource(booleans = {false, true})
+  void producersStoreEachValueOnceBesideLostResponsesAndATakeover(boolean isReleased)
+      throws Exception {
     TestCluster.Plan plan = TestCluster.with(processes).masters(2).defaultTimeouts();
     TestCluster cluster =
-        version.equals("0.11.0")
-            ? ReleasedJar.of(version, processes).start(plan)
-            : plan.make().start();
+        isReleased ? ReleasedJar.previous(processes).start(plan) : plan.make().start();
     TestNode first = cluster.awaitActive();
     try (TcpRelay relay = new TcpRelay(first.port());
         TcpRelay other = new TcpRelay(cluster.otherMaster(first).port())) {

@@ -76,8 +76,7 @@ class ClientProgramsIT {
       PackageDriver shared = startDriver(library);
       for (Json one : table.list("programs")) {
         if (!(one.has("isForPackages") && library.equals("java"))
-            && !(one.has("hasClose") && library.equals("typescript"))
-            && !(one.has("needsCurrentNode") && isReleased)) {
+            && !(one.has("hasClose") && library.equals("typescript"))) {
           boolean ends = one.text("steps").endsWith("end program");
           PackageDriver driver = ends ? startDriver(library) : shared;
           runs.add(new Run(one.text("name"), driver, program -> play(one, program)));
@@ -86,7 +85,7 @@ class ClientProgramsIT {
     }
     TestCluster.Plan plan = plan();
     TestCluster cluster =
-        isReleased ? ReleasedJar.of("0.11.0", processes).start(plan) : plan.make().start();
+        isReleased ? ReleasedJar.previous(processes).start(plan) : plan.make().start();
     playAll(runs, cluster.awaitActive(), plan().make().start().awaitActive());
   }
 

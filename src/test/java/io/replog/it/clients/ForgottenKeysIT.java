@@ -62,7 +62,7 @@ class ForgottenKeysIT {
             .setting("REPLOG_UNHEALTHY", "60s")
             .setting("REPLOG_DEDUPLICATION", "content");
     TestCluster cluster =
-        isReleased ? ReleasedJar.of("0.11.0", processes).start(plan) : plan.make().start();
+        isReleased ? ReleasedJar.previous(processes).start(plan) : plan.make().start();
     Limits limits = new Limits(Duration.ofSeconds(10), Duration.ofSeconds(10), Duration.ZERO, 1);
     try (ReplogClient client = new ReplogClient(cluster.master().url(), limits)) {
       cluster.secondaries().forEach(node -> node.process().pause());

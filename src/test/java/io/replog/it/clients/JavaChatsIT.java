@@ -20,7 +20,6 @@ import io.replog.client.StreamHistory;
 import io.replog.client.StreamInfo;
 import io.replog.client.StreamPage;
 import io.replog.it.harness.Processes;
-import io.replog.it.harness.ReleasedJar;
 import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
 import io.replog.it.harness.Wait;
@@ -164,31 +163,6 @@ class JavaChatsIT {
     assertThat(watch.get()).isTrue();
     master.start();
     cluster.awaitWhole();
-  }
-
-  @Test
-  void aNodeOfThePreviousVersionGivesAClearErrorOrTheRightResult() throws ClientException {
-    TestCluster old =
-        ReleasedJar.of("0.11.0", PROCESSES).start(TestCluster.with(PROCESSES).secondaries(0));
-    try (ReplogClient ofOld = new ReplogClient(old.master().url())) {
-      NamedStream chat = ofOld.stream("chat/1");
-      chat.create(TEXT, HOUR, false);
-      String end = chat.append(TEXT, new byte[] {'a'});
-      for (ThrowingCallable call :
-          List.<ThrowingCallable>of(
-              () -> chat.history().last(1),
-              () -> chat.history().before(end, 1),
-              () -> chat.history().after(NamedStream.BEGINNING, 1),
-              () -> chat.setLifetime(Lifetime.ofTtl(HOUR)),
-              () -> chat.setLifetime(Lifetime.UNLIMITED),
-              () -> ofOld.watch("chat/", _ -> false))) {
-        assertThatThrownBy(call).hasMessageEndingWith("needs nodes of 0.12.0 or later");
-      }
-      assertThat(chat.fork("chat/2").info())
-          .isEqualTo(new StreamInfo(TEXT, end, false, Lifetime.ofTtl(HOUR), Caps.NONE));
-    } finally {
-      old.master().process().kill();
-    }
   }
 
   /** Returns false once a stream is closed. */

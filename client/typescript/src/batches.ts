@@ -5,8 +5,8 @@ import type { Continuity } from "./continuity.js";
 import { type StreamSettings, requireType, settingsOf } from "./creation.js";
 import { OutcomeUnknownError, ReplogError, isRefusal, named, textOf } from "./errors.js";
 import { type CallOptions, signalOf } from "./options.js";
-import { JSON_TYPE, isJson, pathOf } from "./pages.js";
-import { type Bytes, type Content, encode, isBytes, joined, toJsonQuickly } from "./values.js";
+import { pathOf } from "./pages.js";
+import { type Bytes, type Content, JSON_TYPE, encode, isBytes, isJson, joined, toJsonQuickly } from "./values.js";
 import { sleep, until } from "./waits.js";
 import { isWorkerd } from "./workerd.js";
 

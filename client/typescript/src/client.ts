@@ -10,10 +10,10 @@ import { type StreamDetails, type StreamInfo, type WireInfo, info, infoOf } from
 import { type KeepOptions, type LifetimeOptions, changeLifetime, lifetimeOf } from "./lifetimes.js";
 import { type CallOptions, type ClientOptions, known, signalOf } from "./options.js";
 import { type Answer, documentOf, requireNoContent } from "./outcomes.js";
-import { BEGINNING, JSON_TYPE, NOW, type Page, atOf, offsetOf, pathOf } from "./pages.js";
+import { BEGINNING, NOW, type Page, atOf, offsetOf, pathOf } from "./pages.js";
 import { type Message, read, readMessages } from "./reads.js";
 import { Repetitions } from "./repetitions.js";
-import { encode, encodeAll, kindOf } from "./values.js";
+import { JSON_TYPE, encode, encodeAll, kindOf } from "./values.js";
 import { type WatchOptions, Watcher } from "./watch.js";
 import { type Job, type WorkOptions, work } from "./work.js";
 

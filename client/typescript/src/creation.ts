@@ -2,7 +2,8 @@
 import type { Call, Cluster } from "./cluster.js";
 import { ReplogError, named } from "./errors.js";
 import type { CallOptions } from "./options.js";
-import { JSON_TYPE, offsetOf, pathOf } from "./pages.js";
+import { offsetOf, pathOf } from "./pages.js";
+import { JSON_TYPE } from "./values.js";
 
 export interface StreamSettings {
   /** application/json by default. */

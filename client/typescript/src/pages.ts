@@ -1,6 +1,7 @@
 import type { Call, Cluster } from "./cluster.js";
 import { type Problem, ReplogError, named } from "./errors.js";
 import { type Answer, documentOf } from "./outcomes.js";
+import { JSON_TYPE } from "./values.js";
 
 /** The offset before the first append. */
 export const BEGINNING = "-1";
@@ -9,8 +10,6 @@ export const NOW = "now";
 
 /** The offset at which a stream without appends ends. */
 export const EMPTY = /^0+\D/;
-
-export const JSON_TYPE = "application/json";
 
 /** Consecutive appends of one stream. Nothing checks that the values have the type T. */
 export interface Page<T = unknown> {
@@ -77,8 +76,4 @@ export function offsetOf({ headers }: Answer): string {
   const offset = headers.get("Stream-Next-Offset");
   if (!offset) throw new ReplogError("the response has no Stream-Next-Offset");
   return offset;
-}
-
-export function isJson(contentType: string | null): boolean {
-  return contentType?.split(";")[0]?.trim().toLowerCase() === JSON_TYPE;
 }

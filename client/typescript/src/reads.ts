@@ -2,8 +2,8 @@
 import type { Call, Cluster } from "./cluster.js";
 import { ReplogError, UnavailableError, errorOf, named } from "./errors.js";
 import { type Answer, fromJson, mayBeCut } from "./outcomes.js";
-import { BEGINNING, EMPTY, JSON_TYPE, NOW, type Page, isJson, offsetOf, pageOf, pathOf, poll } from "./pages.js";
-import { joined } from "./values.js";
+import { BEGINNING, EMPTY, NOW, type Page, offsetOf, pageOf, pathOf, poll } from "./pages.js";
+import { JSON_TYPE, isJson, joined } from "./values.js";
 
 export interface Message {
   sequence: number;

@@ -1,7 +1,8 @@
 // Turns the caller's values and keys into what a request carries, and refuses those that would lose their meaning.
 import { named } from "./errors.js";
 import { stringifyExactly } from "./integers.js";
-import { JSON_TYPE, isJson } from "./pages.js";
+
+export const JSON_TYPE = "application/json";
 
 /** Uint8Array<ArrayBuffer>, in a form that TypeScript before 5.7 also reads. */
 export type Bytes = ReturnType<Uint8Array["slice"]>;
@@ -9,6 +10,10 @@ export type Bytes = ReturnType<Uint8Array["slice"]>;
 export interface Content {
   body: string | Bytes;
   type: string;
+}
+
+export function isJson(contentType: string | null): boolean {
+  return contentType?.split(";")[0]?.trim().toLowerCase() === JSON_TYPE;
 }
 
 export function encode(stream: string, value: unknown, type?: string): Content {

@@ -2,8 +2,8 @@
 import type { Call, Cluster } from "./cluster.js";
 import { LoggedOutError, ReplogError, TokenError, hasStatus, isRefusal, textOf } from "./errors.js";
 import { type Answer, documentOf, requireNoContent } from "./outcomes.js";
-import { JSON_TYPE, type Page, type WirePage, pageOf, pathOf } from "./pages.js";
-import { kindOf } from "./values.js";
+import { type Page, type WirePage, pageOf, pathOf } from "./pages.js";
+import { JSON_TYPE, kindOf } from "./values.js";
 import { onAbort } from "./waits.js";
 
 /** A page that a worker has claimed. */

@@ -10,7 +10,7 @@ from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager, suppress
 from functools import partial
 from http.cookiejar import CookieJar
-from typing import TYPE_CHECKING, Any
+from typing import Any, Protocol
 from weakref import WeakSet, WeakValueDictionary
 
 import httpx
@@ -22,12 +22,27 @@ from ._proxies import proxy_for
 from ._runtime import Alarm, Runtime
 from ._socket import load_trust
 
-if TYPE_CHECKING:
-    from ._buffers import Buffer
-
 _IDLE_TIME = 5
 _MAX_IDLE = 64
 _MAX_FAILED_BUFFERS = 1000
+
+
+class ListedBuffer(Protocol):
+    """The methods of a producer's Buffer that the client's other calls and the program's exit use."""
+
+    name: str
+
+    def can_send(self) -> bool: ...
+
+    async def settle(self, until: float) -> bool: ...
+
+    def settle_at_exit(self, until: float) -> None: ...
+
+    def raise_failure(self) -> None: ...
+
+    def give_up(self, why: str) -> None: ...
+
+    def give_up_later(self, why: str) -> Callable[[], None]: ...
 
 
 class _Process:
@@ -40,8 +55,8 @@ class _Process:
         self.alarms: set[Alarm] = set()
         self.gates: WeakValueDictionary[Hashable, Gate] = WeakValueDictionary()
         self.producers = Producers()
-        self.buffers: dict[str, set[Buffer]] = {}  # by stream
-        self.failed: dict[Buffer, None] = {}  # the listed buffers that have failed, the oldest first
+        self.buffers: dict[str, set[ListedBuffer]] = {}  # by stream
+        self.failed: dict[ListedBuffer, None] = {}  # the listed buffers that have failed, the oldest first
         self.cookies = CookieJar()  # of a load balancer
 
     def discard(self, connection: Connection) -> None:
@@ -67,7 +82,7 @@ class Transport:
     def producers(self) -> Producers:
         return self._process().producers
 
-    def watch(self, buffer: Buffer, is_watched: bool) -> None:
+    def watch(self, buffer: ListedBuffer, is_watched: bool) -> None:
         """Lists a producer's buffer for close_stream, delete, the client's close and the program's exit."""
         process = self._process()
         with process.lock:
@@ -79,7 +94,7 @@ class Transport:
             if not is_watched:
                 process.failed.pop(buffer, None)
 
-    def note_failure(self, buffer: Buffer) -> None:
+    def note_failure(self, buffer: ListedBuffer) -> None:
         """Keeps only the latest failures listed, because a program may never call its failed producers again."""
         process = self._process()
         with process.lock:
@@ -87,7 +102,7 @@ class Transport:
             if len(process.failed) > _MAX_FAILED_BUFFERS:
                 self.watch(next(iter(process.failed)), False)
 
-    def buffers(self, name: str | None = None) -> list[Buffer]:
+    def buffers(self, name: str | None = None) -> list[ListedBuffer]:
         """Returns the listed buffers of one stream, or of all."""
         listed = self._process().buffers
         return [one for some in listed.copy().values() for one in some] if name is None else list(listed.get(name, ()))
@@ -201,7 +216,7 @@ class Transport:
         return found
 
 
-def all_buffers() -> list[Buffer]:
+def all_buffers() -> list[ListedBuffer]:
     return [buffer for transport in list(_transports) for buffer in transport.buffers()]
 
 

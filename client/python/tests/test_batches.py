@@ -75,7 +75,7 @@ class Blocking(Held):
             self.raised(TypeError, producer.send, value)
         for value in float("nan"), [{"a": {1: 1, "1": 2}}], ({1: 1, "1": 2},):
             self.raised(ValueError, producer.send, value)
-        self.raised(UnicodeEncodeError, producer.send, "\ud83d")
+        self.raised(ValueError, producer.send, {"\ud83d\ude00": 1, "😀": 2})
         producer.send({1: (2,)})
         producer.close()
         self.assertEqual(self.values(), [1, {"1": [2]}])
@@ -212,8 +212,9 @@ class Blocks(Held):
 
     def test_the_end_of_the_client_does_not_replace_another_error(self):
         client = replog.Client(self.held_relay().url, token=TOKEN, patience=0.1)
+        producer = client.producer(self.name)
         with self.assertRaises(ZeroDivisionError), client:
-            client.producer(self.name).send(1)
+            producer.send(1)
             raise ZeroDivisionError
         self.await_warning("the first 0 of 1 values")
 
@@ -309,6 +310,15 @@ class Blocks(Held):
             producer.send(b"a")
         self.assertEqual(self.node.read(self.name).data, b"a")
 
+    def test_the_collector_of_cycles_does_not_wait_for_a_producer(self):
+        cycle = [self.client(self.held_relay().url).producer(self.name)]
+        cycle[0].send(1)
+        cycle.append(cycle)
+        del cycle
+        background(gc.collect).result(WAIT / 2)
+        self.release.set()
+        wait_for(lambda: self.values() == [1])
+
     def test_a_token_function_closes_the_client_without_a_wait_for_its_own_sender(self):
         client = replog.Client(URL, token=lambda: client.close())
         client.producer(self.name).send(1)
@@ -353,6 +363,17 @@ class Programs(Held):
     def test_a_child_of_multiprocessing_flushes_at_its_end(self):
         child = "import multiprocessing as m\nm.get_context('fork').Process(target=producer.send, args=[1]).start()"
         self.assert_stores([1], child)
+
+    def test_a_task_of_a_pool_stores_the_values_of_a_producer_that_it_drops(self):
+        source = f"""
+import multiprocessing
+def task():
+    producer = client.producer({self.name!r})
+    for number in range(3000):
+        producer.send(number)
+with multiprocessing.get_context("fork").Pool(1) as pool:
+    pool.apply(task)"""
+        self.assert_stores(list(range(3000)), source)
 
     def test_a_logging_handler_stores_all_lines_and_none_about_its_own_requests(self):
         source = HANDLER + "for number in range(100): logging.info('%s', number)"

@@ -5,6 +5,7 @@ import os
 import random
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
+from datetime import UTC, datetime
 from operator import methodcaller
 from unittest import mock
 
@@ -26,6 +27,8 @@ CALLS = {
     "append": methodcaller("append", "a", 1),
     "fork": methodcaller("fork", "source", "a"),
     "setLifetime": methodcaller("set_lifetime", "a", ttl=60),
+    "zeroTtl": methodcaller("set_lifetime", "a", ttl=0),
+    "pastExpiry": methodcaller("set_lifetime", "a", expires_at=datetime.fromtimestamp(0, UTC)),
     "last": methodcaller("read", "a", last=2),
     "limit": methodcaller("read", "a", limit=2),
 }

@@ -37,10 +37,15 @@ const DEFAULT_INTERVAL_MS = isWorkerd ? 1000 : 0;
 /** A batch that waits looks this often whether it must leave, because on workerd it cannot wait for a promise of another request. */
 const TICK_MS = 10;
 
-const host = (globalThis as { process?: Partial<Record<"on" | "off", (event: "exit", listener: () => void) => void>> }).process;
+const host = (globalThis as { process?: Partial<Record<"on" | "off", (event: "exit", listener: () => void) => void>> & { exitCode?: number | string } }).process;
 /** For each producer with unconfirmed values, the function that reports their loss. */
 const atExit = new Set<() => void>();
-const reportLosses = () => atExit.forEach((report) => report());
+
+/** Keeps the program's own exit code if that already means a failure. */
+function reportLosses(): void {
+  if (host) host.exitCode ||= 1;
+  atExit.forEach((report) => report());
+}
 
 /**
  * Stores values once and in order. Each batch takes its place among the stream's writes with its first value,

@@ -8,14 +8,14 @@ const [ZERO, NINE] = [48, 57];
 const BEFORE_INTEGER = new Set(Array.from(" \t\r\n,:[-", (character) => character.charCodeAt(0)));
 const QUOTE_ESCAPE_OR_NUMBER = /"|\\.|-?\d[\d.eE+-]{15,}/g;
 
-/** Like JSON.parse, but an integer becomes a bigint if its number would print other digits. */
+/** Like JSON.parse, but an integer becomes a bigint if it lies beyond Number.MAX_SAFE_INTEGER. */
 export function parseExactly(data: Uint8Array): unknown {
   const text = new TextDecoder().decode(data);
   if (!mayBeInexact(data)) return JSON.parse(text);
   let [isInString, mark] = [false, ""];
   const marked = text.replace(QUOTE_ESCAPE_OR_NUMBER, (token) => {
     if (token === '"') isInString = !isInString;
-    if (isInString || !/^-?[1-9]\d*$/.test(token) || String(Number(token)) === token) return token;
+    if (isInString || !/^-?[1-9]\d*$/.test(token) || Number.isSafeInteger(Number(token))) return token;
     return `"${(mark ||= randomId())}${token}"`;
   });
   const root: Record<string, unknown> = { value: JSON.parse(marked) };
@@ -50,12 +50,17 @@ function isDigit(byte: number): boolean {
   return byte >= ZERO && byte <= NINE;
 }
 
-/** Like JSON.stringify, but writes a bigint as an integer. `check` gets each member, after its toJSON. */
+/**
+ * Like JSON.stringify, but writes a bigint as an integer. A number beyond Number.MAX_SAFE_INTEGER gets an exponent, so that
+ * parseExactly returns it as a number. `check` gets each member, after its toJSON.
+ */
 export function stringifyExactly(value: unknown, check: (holder: Record<string, unknown>, member: string, converted: unknown) => void): string | undefined {
   let mark = "";
   const text = JSON.stringify(value, function (this: Record<string, unknown>, member, converted: unknown) {
     check(this, member, converted);
+    const isLarge = (typeof converted === "number" || converted instanceof Number) && Math.abs(Number(converted)) > Number.MAX_SAFE_INTEGER;
+    if (isLarge) return `${(mark ||= randomId())}${converted.toExponential()}`;
     return typeof converted === "bigint" ? `${(mark ||= randomId())}${converted}` : converted;
   }) as string | undefined;
-  return mark ? text?.replace(new RegExp(`"${mark}(-?\\d+)"`, "g"), "$1") : text;
+  return mark ? text?.replace(new RegExp(`"${mark}([-+.e\\d]+)"`, "g"), "$1") : text;
 }

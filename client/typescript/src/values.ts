@@ -44,7 +44,7 @@ export function toJsonQuickly(value: unknown, stream: string): string {
 }
 
 function isPlainData(value: unknown, depth: number): boolean {
-  if (typeof value !== "object") return typeof value === "string" || typeof value === "boolean" || Number.isFinite(value);
+  if (typeof value !== "object") return typeof value === "string" || typeof value === "boolean" || (typeof value === "number" && Math.abs(value) <= Number.MAX_SAFE_INTEGER);
   if (value === null) return true;
   if (depth === 0 || "toJSON" in value) return false;
   if (Array.isArray(value)) return value.every((element) => isPlainData(element, depth - 1));

@@ -55,10 +55,11 @@ export function stopwatch(countsSleep = true): () => number {
   return () => Math.max(performance.now() - monotonic, wallClock() - wall);
 }
 
+/** Takes a negative time as 0, because Node warns of a negative timeout. */
 export async function sleep(ms: number, signal?: AbortSignal): Promise<void> {
   let timer: ReturnType<typeof setTimeout> | undefined;
   try {
-    await until(new Promise((wake) => (timer = setTimeout(wake, ms))), signal);
+    await until(new Promise((wake) => (timer = setTimeout(wake, Math.max(0, ms)))), signal);
   } finally {
     clearTimeout(timer);
   }

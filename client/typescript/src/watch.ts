@@ -64,7 +64,7 @@ export class Watcher implements AsyncIterable<Change> {
         if (incomplete === 2) this.#cluster.warn(`the watch of "${this.#prefix}" keeps ending before its list is complete; does a proxy buffer or cut the response?`);
         const lastedMs = performance.now() - began;
         pauseMs = lastedMs >= LONGEST_PAUSE_MS ? 0 : Math.min(2 * pauseMs + 50, LONGEST_PAUSE_MS);
-        await sleep(Math.max(0, pauseMs - lastedMs), connection.signal);
+        await sleep(pauseMs - lastedMs, connection.signal);
       } catch (error) {
         if (!connection.signal.aborted) throw error;
       } finally {
@@ -79,9 +79,8 @@ export class Watcher implements AsyncIterable<Change> {
     try {
       return await this.#cluster.send("GET", "/v1/streams", call, chunksOf);
     } catch (error) {
-      if (!isRefusal(error, 403)) throw error;
-      if (mayRenew && this.#cluster.tokens.forget()) return this.#connect(signal, false);
-      throw new ReplogError(`${error.message}; a signed token needs the prefix in its list`, error.problem);
+      if (isRefusal(error, 403) && mayRenew && this.#cluster.tokens.forget()) return this.#connect(signal, false);
+      throw error;
     }
   }
 

@@ -62,6 +62,15 @@ async function produce(id, client, [name], options) {
   return count;
 }
 
+/** Reads the first value of a stream, and appends it again. */
+async function copy(client, name, withProducer) {
+  const [value] = (await client.read(name)).values;
+  if (!withProducer) return client.append(name, value);
+  const producer = client.producer(name);
+  await producer.send(value);
+  return producer.close();
+}
+
 async function serve({ id, client: name, call, args, options: { deadlineMs, ...options } }) {
   if (deadlineMs) options.signal = AbortSignal.timeout(deadlineMs);
   const client = clients.get(name);
@@ -70,6 +79,7 @@ async function serve({ id, client: name, call, args, options: { deadlineMs, ...o
   if (["follow", "watch", "work", "produce"].includes(call)) return { follow, watch, work, produce }[call](id, client, args, options);
   if (call === "producer") return void producers.set(id, client.producer(args[0], options));
   if (call === "send") return void (await Promise.all(args[1].map((value) => producers.get(args[0]).send(value))));
+  if (call === "copy") return copy(client, ...args);
   if (call === "flush") return producers.get(args[0]).flush();
   if (call === "closeProducer") return producers.get(args[0]).close();
   if (call === "workWithYield") return client.work(...args, function* (job) { yield job; });

@@ -147,6 +147,17 @@ async def use_producer(id, client, call, first, values=(), **options):
         await run(producers[first].flush if call == "flush" else producers[first].close)
 
 
+async def copy(id, client, name, with_producer):
+    """Reads the first value of a stream, and appends it again."""
+    value = (await run(client.read, name)).values[0]
+    if with_producer:
+        producer = client.producer(name)
+        await run(producer.send, value)
+        await run(producer.close)
+    else:
+        await run(client.append, name, value)
+
+
 def generator(job):
     yield job
 
@@ -167,7 +178,7 @@ async def serve(id, client, call, args, options):
             result = connect(id, client, **options)
         elif call == "proceed":
             result = gates[args[0]].set()
-        elif call in ("follow", "watch", "work", "produce"):
+        elif call in ("follow", "watch", "work", "produce", "copy"):
             result = await globals()[call](id, clients[client], *args, **options)
         elif call in ("producer", "send", "flush", "closeProducer"):
             result = await use_producer(id, clients[client], call, *args, **options)

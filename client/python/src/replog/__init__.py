@@ -1,29 +1,38 @@
 """Client of replog, a replicated log with named streams. Times are in seconds."""
 
-from ._batches import AsyncProducer, Producer
-from ._clients import AsyncClient, Client
-from ._errors import (
-    ClientClosedError,
-    DecodeError,
-    GoneError,
-    LoggedOutError,
-    NotFoundError,
-    OffsetMismatchError,
-    OutcomeUnknownError,
-    ReplogError,
-    StreamClosedError,
-    TokenError,
-    UnavailableError,
-)
-from ._follow import AsyncFollower, Follower
-from ._history import Append, HistoryPage
-from ._info import StreamDetails, StreamInfo
-from ._messages import Message
-from ._pages import BEGINNING, NOW, Page
-from ._sign import sign_token
-from ._streams import StreamSettings
-from ._watch import AsyncWatcher, Change, Watcher
-from ._work import Job
+import sys as _sys
+
+# The package and its libraries load at once, also under `-X lazy_imports=all`. httpcore fails if its own imports are
+# lazy, and a forked child would wait for ever for an import that another thread has begun in a call.
+_mode = _sys.get_lazy_imports()
+_sys.set_lazy_imports("normal")
+try:
+    from ._batches import AsyncProducer, Producer
+    from ._clients import AsyncClient, Client
+    from ._errors import (
+        ClientClosedError,
+        DecodeError,
+        GoneError,
+        LoggedOutError,
+        NotFoundError,
+        OffsetMismatchError,
+        OutcomeUnknownError,
+        ReplogError,
+        StreamClosedError,
+        TokenError,
+        UnavailableError,
+    )
+    from ._follow import AsyncFollower, Follower
+    from ._history import Append, HistoryPage
+    from ._info import StreamDetails, StreamInfo
+    from ._messages import Message
+    from ._pages import BEGINNING, NOW, Page
+    from ._sign import sign_token
+    from ._streams import StreamSettings
+    from ._watch import AsyncWatcher, Change, Watcher
+    from ._work import Job
+finally:
+    _sys.set_lazy_imports(_mode)
 
 __all__ = [
     "BEGINNING",

@@ -1,29 +1,37 @@
 """The two producers, which join the values of many calls into few appends."""
 
 import asyncio
+import gc
 import math
 import os
+import sys
 import threading
+from collections.abc import Callable
 
 from . import _streams
 from ._buffers import Buffer
+from ._callers import may_wait_for_senders
 from ._cluster import Cluster, TimeLimit, limit_after_cancellation, until
 from ._continuity import Batch
 from ._errors import ReplogError, named
 from ._json import Encoder, value_encoder
 from ._pages import JSON, path_of
 from ._runtime import finish
+from ._threads import start_thread
 
 _BYTES = bytes, bytearray, memoryview
 WAIT_AFTER_INTERRUPTION = 2
 
 
-class _Producer:
+class _Target:
+    """Encodes and appends the values of one producer.
+
+    The buffer holds this object and not the producer, so that the producer notices when the program drops it.
+    """
+
     def __init__(
         self, cluster: Cluster, name: str, create: _streams.Create, content_type: str | None, encoder: Encoder | None
     ) -> None:
-        path_of(name)
-        cluster.require_open(name)
         self._cluster, self._name = cluster, name
         self._settings = _streams.settings_of(create)
         self._type = content_type or (self._settings or {}).get("content_type")  # or else the first value decides
@@ -31,24 +39,9 @@ class _Producer:
             _streams.require_type(self._settings, self._type)
         self._is_json = _streams.is_json(self._type or JSON)
         self._to_json = value_encoder(encoder)
-        self._is_closed = False
         self._last: Batch | None = None
-        self._own_buffer = Buffer(cluster, name, self._append, self._start_sender)
 
-    def _start_sender(self, buffer: Buffer) -> object:
-        raise NotImplementedError
-
-    def _buffer(self) -> Buffer:
-        """A forked child begins with an empty buffer."""
-        if self._own_buffer.pid != os.getpid():
-            self._own_buffer = Buffer(self._cluster, self._name, self._append, self._start_sender)
-        return self._own_buffer
-
-    def _encode(self, value: object) -> bytes:
-        if self._is_closed or self._cluster.transport.closed_at is not None:
-            self._buffer().raise_failure()
-            self._cluster.require_open(self._name)
-            raise named(ReplogError, "the producer is closed", self._name)
+    def encode(self, value: object) -> bytes:
         if self._is_json and not isinstance(value, _BYTES):
             part, self._type = self._to_json(value), self._type or JSON
         elif self._is_json and self._type:
@@ -58,19 +51,54 @@ class _Producer:
             self._is_json = False
         return part
 
-    async def _append(self, parts: list[bytes], limit: TimeLimit) -> None:
+    async def append(self, parts: list[bytes], limit: TimeLimit) -> None:
         if body := b"[%b]" % b",".join(parts) if self._is_json else b"".join(parts):
             content = body, self._type or JSON
             self._last = await _streams.append_batch(
                 self._cluster, self._name, content, self._settings, self._last, limit
             )
 
-    async def _close(self, end: float) -> None:
-        self._is_closed = True
-        await self._buffer().flush(end)
+    async def ensure_stream(self, end: float) -> None:
+        """Creates the stream of a producer with `create` that has stored no value."""
         if self._settings is not None and not self._last:
             await _streams.ensure(self._cluster, self._name, self._type or JSON, self._settings, end)
             self._settings = None
+
+
+class _Producer:
+    _is_closed = True  # also if the constructor fails
+
+    def __init__(
+        self, cluster: Cluster, name: str, create: _streams.Create, content_type: str | None, encoder: Encoder | None
+    ) -> None:
+        path_of(name)
+        cluster.require_open(name)
+        self._cluster, self._name = cluster, name
+        self._target = _Target(cluster, name, create, content_type, encoder)
+        self._own_buffer = Buffer(cluster, name, self._target.append, self._start_sender)
+        self._is_closed = False
+
+    @staticmethod
+    def _start_sender(buffer: Buffer) -> object:
+        raise NotImplementedError
+
+    def _buffer(self) -> Buffer:
+        """A forked child begins with an empty buffer."""
+        if self._own_buffer.pid != os.getpid():
+            self._own_buffer = Buffer(self._cluster, self._name, self._target.append, self._start_sender)
+        return self._own_buffer
+
+    def _encode(self, value: object) -> bytes:
+        if self._is_closed or self._cluster.transport.closed_at is not None:
+            self._buffer().raise_failure()
+            self._cluster.require_open(self._name)
+            raise named(ReplogError, "the producer is closed", self._name)
+        return self._target.encode(value)
+
+    async def _close(self, end: float) -> None:
+        self._is_closed = True
+        await self._buffer().flush(end)
+        await self._target.ensure_stream(end)
 
     async def _leave(self, error: BaseException | None) -> None:
         """After an interruption, the caller waits only briefly. The sender goes on, and logs a failure."""
@@ -112,15 +140,24 @@ class Producer(_Producer):
     def __exit__(self, _: object, error: BaseException | None, __: object) -> None:
         finish(self._leave(error))
 
-    def _start_sender(self, buffer: Buffer) -> object:
-        thread = threading.Thread(target=lambda: finish(buffer.run()), name="replog-producer", daemon=True)
+    def __del__(self, is_finalizing: Callable[[], bool] = sys.is_finalizing) -> None:
+        """Waits for the values of a producer that the program drops, as a file does. The sender logs a failure.
+
+        It does not wait in the collector of cycles, which may have interrupted a call that the sender needs.
+        """
+        if self._is_closed or is_finalizing() or gc.is_finalized(self):
+            return
+        if (buffer := self._buffer()).has_sender and may_wait_for_senders():
+            finish(buffer.settle(math.inf))
+
+    @staticmethod
+    def _start_sender(buffer: Buffer) -> object:
         try:
-            thread.start()
+            return start_thread("replog-producer", lambda: finish(buffer.run()))
         except RuntimeError:
             if threading.main_thread().is_alive():
                 raise
             return None  # Python starts no thread while it exits
-        return thread
 
 
 class AsyncProducer(_Producer):
@@ -155,7 +192,8 @@ class AsyncProducer(_Producer):
         await _streams.let_earlier_tasks_begin()
         await self._leave(error)
 
-    def _start_sender(self, buffer: Buffer) -> object:
+    @staticmethod
+    def _start_sender(buffer: Buffer) -> object:
         def on_end(task: asyncio.Task[None]) -> None:
             if task.cancelled():
                 buffer.give_up("the producer's task was cancelled, for example because its event loop has ended")

@@ -53,7 +53,8 @@ class Continuity:
     async def _require(self, batch: Batch) -> str | None:
         """Returns the receipt for the next check, which the node renews after a restore that has spared the batch."""
         try:
-            return (await self._read(batch)).headers.get(_RECEIPT)
+            receipt: str | None = (await self._read(batch)).headers.get(_RECEIPT)
+            return receipt
         except GoneError as error:
             text = f"the stream has lost confirmed appends of this producer: {error.problem.get('detail')}"
             raise named(GoneError, text, self._name, error.problem) from error

@@ -17,7 +17,9 @@ _STRING_OR_BRACKET = re.compile(rb'"[^"\\]*(?:\\.[^"\\]*)*"|[\[\]{}]')
 
 
 def to_json(value: object, encoder: Encoder | None = None) -> bytes:
-    return json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=encoder).encode()
+    """Writes half a surrogate pair as an escape, because UTF-8 cannot encode it."""
+    text = json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=encoder)
+    return text.encode(errors="backslashreplace")
 
 
 def values_to_json(values: list[object], encoder: Encoder | None) -> bytes:
@@ -36,7 +38,12 @@ def value_encoder(encoder: Encoder | None) -> Callable[[object], bytes]:
         text = encode(value)
         if not _has_only_text_keys(value):
             check(text)
-        return text.encode()
+        try:
+            return text.encode()
+        except UnicodeEncodeError:  # two halves of a surrogate pair may become another key of the same dict
+            data = text.encode(errors="backslashreplace")
+            check(data.decode())
+            return data
 
     return convert
 

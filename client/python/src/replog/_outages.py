@@ -2,11 +2,11 @@
 
 import logging
 import re
-import threading
 from contextlib import suppress
 
 from ._callers import is_in_sender
 from ._errors import ReplogError
+from ._threads import start_thread
 
 log = logging.getLogger("replog")
 
@@ -38,7 +38,8 @@ def _warn(text: str, *arguments: object) -> None:
     """A producer's sender logs from another thread, because a logging handler may wait for it, and hold its lock."""
     if is_in_sender.get():
         with suppress(RuntimeError):  # no thread can start
-            return threading.Thread(target=log.warning, args=(text, *arguments), daemon=True).start()
+            start_thread("replog-warning", lambda: log.warning(text, *arguments))
+            return
     log.warning(text, *arguments)
 
 

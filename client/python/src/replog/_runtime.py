@@ -18,6 +18,8 @@ from typing import Any, Protocol, cast
 
 import anyio
 
+from ._threads import start_thread
+
 _CHUNK = 1 << 16
 _LONGEST_WAIT = 3600
 _SLICE = 0.1  # a thread that waits for a socket looks at its alarm this often
@@ -150,7 +152,7 @@ class Blocking:
         return self.call(function), lambda: None
 
     def spawn(self, work: Coroutine[Any, Any, None]) -> Callable[[], object]:
-        threading.Thread(target=finish, args=(work,), name="replog-lease", daemon=True).start()
+        start_thread("replog-lease", lambda: finish(work))
         return lambda: None
 
 

@@ -16,6 +16,7 @@ from itertools import chain, zip_longest
 from typing import Any
 
 from ._runtime import Runtime
+from ._threads import start_thread
 
 _RECORDS = 1 << 18
 _NEXT_ADDRESS_AFTER = 0.25  # RFC 8305
@@ -150,7 +151,7 @@ class Socket:
 
         self._end_of_wait()
         try:
-            threading.Thread(target=look_up, name="replog-resolver", daemon=True).start()
+            start_thread("replog-resolver", look_up)
         except RuntimeError:  # a function of atexit can start no thread
             look_up()
         await alarm.wait(self._until)

@@ -85,8 +85,7 @@ class _Watcher:
                 if status != 403:
                     await self._cluster.outlast(error, self._on_error, mishaps := mishaps + 1, end)
                 elif has_renewed or not (has_renewed := self._cluster.forget_token()):
-                    text = f"{error}; a signed token needs the prefix in its list"
-                    raise ReplogError(text, error.problem) from None
+                    raise
 
     async def _read(self, events: EventStream, end: float) -> bytes:
         """Returns no bytes if the response has ended, has broken, or is silent."""

@@ -1,5 +1,6 @@
 // A producer stores each value once and in order, with few requests and bounded memory, and hides no failure.
 import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect, direct, eventually, html, never, node, problem, project, relay, streamOf, valuesOf } from "./support.js";
@@ -157,14 +158,20 @@ test("a client keeps the latest 1000 failures that nobody has seen", async () =>
   await assert.rejects(client.delete(`${name}/1`), { stored: 0 });
 });
 
-test("a program stores its values before it ends, and gets a warning if it exits", async (t) => {
+test("a program stores its values before it ends, and fails with a warning if it exits before that", async (t) => {
   const name = await streamOf();
   const source = `
     import { Client } from "replog";
     const producer = new Client({ onWarning: (text) => console.log(text) }).producer("${name}");
     await producer.send(process.argv[2]);
-    if (process.argv[2] === "exit") process.exit();`;
+    if (process.argv[2] === "flush") await producer.flush();
+    if (process.argv[2] !== "end") process.exit(...process.argv.slice(3).map(Number));`;
   const directory = project(t, { "main.mjs": source });
-  assert.match(await node(directory, ["main.mjs", "exit"]), /has ended before close.*the first 0 of 1 values/);
-  assert.deepEqual([await node(directory, ["main.mjs", "end"]), await valuesOf(name)], ["", ["end"]]);
+  for (const [own, expected] of [[[], 1], [["0"], 1], [["7"], 7]]) {
+    const { status, stdout } = spawnSync(process.execPath, ["main.mjs", "exit", ...own], { cwd: directory, encoding: "utf8" });
+    assert.match(stdout, /has ended before close.*the first 0 of 1 values/);
+    assert.equal(status, expected);
+  }
+  assert.equal(await node(directory, ["main.mjs", "flush"]), "");
+  assert.deepEqual([await node(directory, ["main.mjs", "end"]), await valuesOf(name)], ["", ["flush", "end"]]);
 });

@@ -24,6 +24,8 @@ const CALLS = {
   append: (client) => client.append("a", 1),
   fork: (client) => client.fork("source", "a"),
   setLifetime: (client) => client.setLifetime("a", { ttlMs: 60_000 }),
+  zeroTtl: (client) => client.setLifetime("a", { ttlMs: 0 }),
+  pastExpiry: (client) => client.setLifetime("a", { expiresAt: new Date(0) }),
   last: (client) => client.read("a", { last: 2 }),
   limit: (client) => client.read("a", { limit: 2 }),
 };
@@ -260,7 +262,7 @@ test("what keeps its meaning in JSON is stored", async () => {
   assert.deepEqual(await valuesOf(await streamOf(...values)), JSON.parse(JSON.stringify(values)));
 });
 
-test("an integer that a number would change is a bigint, in each kind of page", async () => {
+test("an integer beyond the safe ones is a bigint, in each kind of page", async () => {
   const [id, name] = [1234567890123456789n, await streamOf()];
   const texts = [`${id}`, `a: ${id}`, `\\", ${id}, "`, "\\"];
   const values = [{ id, texts, [id]: [[-id]] }, 2n ** 53n + 1n, 10n ** 21n, JSON.parse('{"__proto__":1}'), 2 ** 53, 2 ** 60, 1e21, 0.12345678901234566, 9123456789012345e30];
@@ -278,9 +280,19 @@ test("an integer that a number would change is a bigint, in each kind of page", 
   assert.deepEqual([followed, worked], [expected, expected]);
 });
 
+test("each id of 64 bits keeps its value, and each large number keeps its type", async () => {
+  const ids = Array.from({ length: 2000 }, (_, index) => 1234567890123456000n + BigInt(index));
+  const numbers = [2 ** 53 - 1, 2 ** 53, -(2 ** 53), 1e16, 1234567890123456800, 1e20, Number.MAX_VALUE];
+  const [values, name] = [[...ids, 2n ** 53n, -(2n ** 53n), 10n ** 20n, ...numbers, { numbers }], await streamOf()];
+  await direct.appendAll(name, [...values, new Number(2 ** 60)]);
+  const producer = direct.producer(name);
+  await Promise.all([...values.map((value) => producer.send(value)), producer.close()]);
+  assert.deepEqual(await valuesOf(name), [...values, 2 ** 60, ...values]);
+});
+
 test("the shortest such integers are found at each position of a page", async () => {
   const headers = { "Content-Type": "application/json", "Stream-Next-Offset": "1", "Stream-Up-To-Date": "true" };
-  for (const integer of [2n ** 53n + 1n, -(2n ** 53n) - 1n, 10n ** 16n + 1n]) {
+  for (const integer of [2n ** 53n, -(2n ** 53n), 10n ** 16n]) {
     for (let spaces = 0; spaces <= 32; spaces++) {
       const client = connect({ fetch: async () => new Response(`[${" ".repeat(spaces)}${integer}]`, { headers }) });
       assert.deepEqual((await client.read("a")).values, [integer]);

@@ -177,3 +177,14 @@ test("the children of a process that has used a client get their own responses",
   await node(project(t, { "main.mjs": source }), ["main.mjs"]);
   for (const id of [0, 1, 2]) assert.equal((await direct.read(`${name}/${id}`)).values.length, 10);
 });
+
+test("a repeated call causes no warning of Node, also if a pause ends between two looks at the clock", async (t) => {
+  const source = `
+    import { Client } from "replog";
+    process.on("warning", (warning) => console.log(warning.name));
+    let [now, attempts] = [0, 0];
+    performance.now = () => (now += 7);
+    const fetch = async () => (attempts++, new Response("", { status: 429 }));
+    await new Client({ fetch, patienceMs: 500 }).read("a").catch((error) => console.log(error.name, attempts > 2));`;
+  assert.equal(await node(project(t, { "main.mjs": source }), ["main.mjs"]), "UnavailableError true");
+});

@@ -109,9 +109,7 @@ final class StreamBatches implements Producer.Target<byte[], String> {
 
   private static void checkJson(byte[] data) {
     try (JsonParser json =
-        JsonFactories.STREAM_VALUES.createParser(
-            ObjectReadContext.empty(),
-            StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(data)).toString())) {
+        JsonFactories.STREAM_VALUES.createParser(ObjectReadContext.empty(), textToCheck(data))) {
       if (json.nextToken() == null || json.skipChildren().nextToken() != null) {
         throw new IllegalArgumentException("not exactly one JSON value");
       }
@@ -120,5 +118,14 @@ final class StreamBatches implements Producer.Target<byte[], String> {
     } catch (IOException e) {
       throw new IllegalArgumentException("not JSON in UTF-8", e);
     }
+  }
+
+  /**
+   * Decodes a value, and turns each escape of a surrogate into that of another character. Jackson
+   * refuses half a pair in a member's name, but a node takes it.
+   */
+  private static String textToCheck(byte[] data) throws IOException {
+    String text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(data)).toString();
+    return text.replace("\\ud", "\\u0").replace("\\uD", "\\u0");
   }
 }

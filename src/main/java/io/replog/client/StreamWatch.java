@@ -80,7 +80,7 @@ final class StreamWatch {
   private boolean watchOn(Transport node) throws ClientException {
     Set<String> unlisted = new TreeSet<>(known.keySet());
     boolean isListComplete = false;
-    try (RecordStream events = open(node)) {
+    try (RecordStream events = RecordStream.events(node, path)) {
       for (var event = events.nextEvent(); event != null; event = events.nextEvent()) {
         boolean goesOn =
             switch (event.name()) {
@@ -106,26 +106,6 @@ final class StreamWatch {
       throw new LostAnswerException(node.url(), "the watch ended within its list", null);
     }
     return true;
-  }
-
-  private RecordStream open(Transport node) throws ClientException {
-    try {
-      return RecordStream.events(node, path);
-    } catch (ProblemException e) {
-      Problem problem = e.problem();
-      String detail = problem.detail() == null ? "" : problem.detail();
-      if (problem.status() == 403) {
-        String hint = "a signed token needs the claim replog.list";
-        throw new ProblemException(
-            new Problem(
-                403,
-                problem.name(),
-                problem.title(),
-                detail.isEmpty() ? hint : detail + " (" + hint + ")",
-                problem.facts()));
-      }
-      throw e;
-    }
   }
 
   private boolean update(State state) {

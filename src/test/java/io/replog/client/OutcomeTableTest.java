@@ -11,6 +11,7 @@ import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -55,7 +56,7 @@ class OutcomeTableTest {
           .as("%s", failure)
           .isEqualTo(expected.text("error"));
       if (expected.text("text") != null) {
-        assertThat(failure).hasMessageContaining(expected.text("text"));
+        assertThat(failure.getLocalizedMessage()).contains(expected.text("text"));
       }
       if (requests != null) {
         assertThat(script.requests).hasValue(requests.intValue());
@@ -80,6 +81,8 @@ class OutcomeTableTest {
       case "fork" -> stream.fork("b");
       case "keep" -> stream.setLifetime(Lifetime.UNLIMITED);
       case "setLifetime" -> stream.setLifetime(new Lifetime(Duration.ofMinutes(1), null));
+      case "zeroTtl" -> stream.setLifetime(new Lifetime(Duration.ZERO, null));
+      case "pastExpiry" -> stream.setLifetime(new Lifetime(null, Instant.EPOCH));
       default -> throw new AssertionError(call);
     }
   }

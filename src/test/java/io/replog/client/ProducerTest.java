@@ -221,7 +221,8 @@ class ProducerTest {
     try (var values = client.stream("s").producer("Application/JSON; charset=utf-8");
         var bytes = client.stream("s").producer("a/b");
         var messages = client.producer()) {
-      for (String bad : List.of("", "1,2", "1],[2", "{} {}", "{\"a\":", "\"open", "\ufeff1")) {
+      for (String bad :
+          List.of("", "1,2", "1],[2", "{} {}", "{\"a\":", "\"open", "\ufeff1", "\"\\ud8\"")) {
         assertThatThrownBy(() -> values.send(bad.getBytes(UTF_8)))
             .as(bad)
             .isInstanceOf(IllegalArgumentException.class);

@@ -93,7 +93,8 @@ class StreamWatchTest {
 
     node.answers(403, PROBLEM, "{}");
     assertThatThrownBy(() -> client.watch("", this::note))
-        .hasStackTraceContaining("the claim replog.list");
+        .isInstanceOfSatisfying(
+            ProblemException.class, e -> assertThat(e.problem().status()).isEqualTo(403));
 
     node.answers(200, EVENTS, "event: stream\ndata:{}\n\n");
     assertThatThrownBy(() -> client.watch("", this::note)).isInstanceOf(BadAnswerException.class);

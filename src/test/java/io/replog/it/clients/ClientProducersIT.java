@@ -268,6 +268,22 @@ class ClientProducersIT {
     }
   }
 
+  @Test
+  void theCommandAppendsHalfASurrogatePairThatTheNodeHasServed() throws Exception {
+    TestNode node = startNode();
+    String value = "{\"\\ud83d\":\"\\uDE00\",\"\\uDE00\":1}";
+    node.api().put(path("halves"), value).expect(201);
+    String served = node.api().get(path("halves")).expect(200).body();
+
+    Process command = startCommand("stream", "append", "halves", "-", "--url", "" + node.url());
+    try (var input = command.outputWriter()) {
+      input.write(served.substring(1, served.length() - 1));
+    }
+
+    assertThat(command.waitFor()).isZero();
+    assertThat(node.api().get(path("halves")).body()).isEqualTo("[" + value + "," + value + "]");
+  }
+
   private TestNode startNode() {
     return TestCluster.with(processes)
         .secondaries(0)

@@ -57,7 +57,15 @@ final class ClientProgram implements AutoCloseable {
 
   /** Takes a step. Returns the error of the client's call, or null. */
   @Nullable Json take(String step) throws IOException {
-    return switch (step.replaceFirst("\\d+$", "N")) {
+    return switch (step.replaceFirst("\\d+$", "N").replaceFirst("^post .*", "post JSON")) {
+      case "post JSON" -> {
+        node.api()
+            .send("POST", path, JSON, step.substring("post ".length()).getBytes(UTF_8))
+            .expect(204);
+        yield null;
+      }
+      case "copy with append" -> call("copy", name, false);
+      case "copy with producer" -> call("copy", name, true);
       case "producer", "producer with create" -> {
         Call call =
             client.with(
@@ -87,6 +95,10 @@ final class ClientProgram implements AutoCloseable {
   /** Returns the values of the stream, or null if it is absent. */
   @Nullable List<String> values() {
     return valuesAt(node);
+  }
+
+  String body() {
+    return node.api().get(path).expect(200).body();
   }
 
   @Nullable List<String> valuesElsewhere() {

@@ -122,7 +122,9 @@ class ClientProgramsIT {
         .as("%s", error)
         .isEqualTo(expected.has("error") ? expected.text("error") : null);
     var values = expected.node().get("values");
-    if (values.isNumber()) {
+    if (expected.has("body")) {
+      assertThat(program.body()).isEqualTo(expected.text("body"));
+    } else if (values.isNumber()) {
       assertThat(program.values())
           .isEqualTo(IntStream.range(0, values.getIntValue()).mapToObj(String::valueOf).toList());
     } else {

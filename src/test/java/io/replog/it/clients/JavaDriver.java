@@ -7,6 +7,7 @@ import io.replog.client.ClientException;
 import io.replog.client.Credentials;
 import io.replog.client.Failover;
 import io.replog.client.Limits;
+import io.replog.client.NamedStream;
 import io.replog.client.ProblemException;
 import io.replog.client.Producer;
 import io.replog.client.ReplogClient;
@@ -64,8 +65,23 @@ final class JavaDriver {
       case "flush" -> producer(args).flush();
       case "append" ->
           client(call).stream(args.getFirst().text()).append(JSON, quoted(args.get(1).text()));
+      case "copy" ->
+          copy(client(call).stream(args.getFirst().text()), args.get(1).node().getBooleanValue());
       case "close" -> client(call).close();
       default -> throw new IllegalArgumentException("no such call: " + call);
+    }
+  }
+
+  /** Reads the first value of a stream, and appends it again. */
+  private static void copy(NamedStream stream, boolean withProducer)
+      throws ClientException, InterruptedException {
+    byte[] value = stream.pageAt(NamedStream.BEGINNING).jsonValues().getFirst().getBytes(UTF_8);
+    if (withProducer) {
+      try (var producer = stream.producer(JSON)) {
+        var _ = producer.send(value);
+      }
+    } else {
+      stream.append(JSON, value);
     }
   }
 

@@ -4,6 +4,7 @@ import type { Call } from "./cluster.js";
 import type { Continuity } from "./continuity.js";
 import { type StreamSettings, requireType, settingsOf } from "./creation.js";
 import { OutcomeUnknownError, ReplogError, isRefusal, named, textOf } from "./errors.js";
+import { watchExit } from "./exit.js";
 import { type CallOptions, signalOf } from "./options.js";
 import { pathOf } from "./pages.js";
 import { type Bytes, type Content, JSON_TYPE, encode, isBytes, isJson, joined, toJsonQuickly } from "./values.js";
@@ -36,16 +37,6 @@ const VALUE_BYTES = 32;
 const DEFAULT_INTERVAL_MS = isWorkerd ? 1000 : 0;
 /** A batch that waits looks this often whether it must leave, because on workerd it cannot wait for a promise of another request. */
 const TICK_MS = 10;
-
-const host = (globalThis as { process?: Partial<Record<"on" | "off", (event: "exit", listener: () => void) => void>> & { exitCode?: number | string } }).process;
-/** For each producer with unconfirmed values, the function that reports their loss. */
-const atExit = new Set<() => void>();
-
-/** Keeps the program's own exit code if that already means a failure. */
-function reportLosses(): void {
-  if (host) host.exitCode ||= 1;
-  atExit.forEach((report) => report());
-}
 
 /**
  * Stores values once and in order. Each batch takes its place among the stream's writes with its first value,
@@ -208,9 +199,7 @@ export class Producer<T = unknown> {
 
   #noteBusy(isBusy: boolean): void {
     this.#appends.watch(this.#name, this.#forStream, isBusy);
-    if (isWorkerd) return;
-    if (isBusy && atExit.add(this.#onExit).size === 1) host?.on?.("exit", reportLosses);
-    if (!isBusy && atExit.delete(this.#onExit) && atExit.size === 0) host?.off?.("exit", reportLosses);
+    if (!isWorkerd) watchExit(this.#onExit, isBusy);
   }
 
   /** On workerd, the stream's queue has passed an earlier batch. */

@@ -164,14 +164,17 @@ test("a program stores its values before it ends, and fails with a warning if it
     import { Client } from "replog";
     const producer = new Client({ onWarning: (text) => console.log(text) }).producer("${name}");
     await producer.send(process.argv[2]);
+    process.on("exit", () => console.log("a later listener"));
     if (process.argv[2] === "flush") await producer.flush();
     if (process.argv[2] !== "end") process.exit(...process.argv.slice(3).map(Number));`;
-  const directory = project(t, { "main.mjs": source });
-  for (const [own, expected] of [[[], 1], [["0"], 1], [["7"], 7]]) {
-    const { status, stdout } = spawnSync(process.execPath, ["main.mjs", "exit", ...own], { cwd: directory, encoding: "utf8" });
-    assert.match(stdout, /has ended before close.*the first 0 of 1 values/);
-    assert.equal(status, expected);
+  const directory = project(t, { "package.json": "{}", "main.mjs": source });
+  for (const [runtime, ...options] of [[process.execPath], [process.env.BUN], [process.env.DENO, "run", "--allow-all"]]) {
+    for (const [own, expected] of [[[], 1], [["0"], 1], [["7"], 7]]) {
+      const { status, stdout, stderr } = spawnSync(runtime, [...options, "main.mjs", "exit", ...own], { cwd: directory, encoding: "utf8" });
+      assert.match(stdout, /^[^\n]*has ended before close.*the first 0 of 1 values.*\na later listener\n$/, stderr);
+      assert.equal(status, expected, runtime);
+    }
   }
-  assert.equal(await node(directory, ["main.mjs", "flush"]), "");
-  assert.deepEqual([await node(directory, ["main.mjs", "end"]), await valuesOf(name)], ["", ["flush", "end"]]);
+  assert.equal(await node(directory, ["main.mjs", "flush"]), "a later listener");
+  assert.deepEqual([await node(directory, ["main.mjs", "end"]), await valuesOf(name)], ["a later listener", ["flush", "end"]]);
 });

@@ -30,7 +30,7 @@ for (const release of releases) {
 function checkExports(declarations) {
   const exported = { ...replog, ...sign };
   const client = new replog.Client();
-  const prototypes = { Follower: Object.getPrototypeOf(client.follow("a")), Producer: Object.getPrototypeOf(client.producer("a")) };
+  const prototypes = { Follower: Object.getPrototypeOf(client.follow("a")), Producer: Object.getPrototypeOf(client.producer("a")), Watcher: Object.getPrototypeOf(client.watch("a/")) };
   for (const declaration of declarations) {
     const name = declaration.name?.text;
     if (ts.isVariableStatement(declaration)) {

@@ -316,7 +316,7 @@ groups:
           severity: warning
         annotations:
           summary: Master {{ $labels.instance }} cannot read the Kubernetes API
-          description: Appends go on, but no secondary joins, leaves or moves. replog status quotes the error. A 403 means that the masters have lost their Role or RoleBinding.
+          description: Appends go on, but secondaries may be unable to join, leave or move. replog status quotes the error. A 403 means that the masters have lost their Role or RoleBinding.
       - alert: ReplogWorkWaits
         expr: max by (reader, prefix) (replog_pool_oldest_wait_seconds) > 900
         for: 1m

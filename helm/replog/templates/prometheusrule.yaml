@@ -433,7 +433,7 @@ spec:
             {{- $routing | nindent 12 }}
           annotations:
             summary: Master {{ "{{ $labels.pod }}" }} cannot read the Kubernetes API
-            description: Appends go on, but no secondary joins, leaves or moves. replog status quotes the error. A 403 means that the masters have lost their Role or RoleBinding.
+            description: Appends go on, but secondaries may be unable to join, leave or move. replog status quotes the error. A 403 means that the masters have lost their Role or RoleBinding.
             {{- include "replog.runbook" (list $ "docs/operate/troubleshooting.md#what-the-master-hears-from-the-kubernetes-api") | nindent 12 }}
         - alert: ReplogWorkWaits
           expr: max by (reader, prefix) (replog_pool_oldest_wait_seconds{ {{- $nodes }}}) > 900

@@ -233,7 +233,7 @@ public final class ClusterObjects {
     }
   }
 
-  private static JsonArray array(JsonElement parent, String name) {
+  static JsonArray array(JsonElement parent, String name) {
     return parent.getAsJsonObject().get(name) instanceof JsonArray array ? array : new JsonArray();
   }
 

@@ -56,7 +56,7 @@ public final class KubernetesCluster implements AutoCloseable {
     properties.put(discovery + "mode-configuration.endpoint.watch.enabled", true);
     properties.put(service + "name", settings.service());
     properties.put(service + "namespace", settings.namespace());
-    properties.put(service + "port", "http");
+    properties.put(service + "port", KubernetesMembers.PORT_NAME);
     // otherwise the node would not be ready while the API server is unavailable
     properties.put("endpoints.health.kubernetes.enabled", false);
     if (settings.api() != null) {
@@ -75,6 +75,7 @@ public final class KubernetesCluster implements AutoCloseable {
     members.start(
         listener,
         () -> context.getBean(KubernetesDiscoveryClient.class),
+        context.getBean(InformerHealth.class),
         knowsMembers ? TAKEOVER_TIME : Duration.ZERO);
   }
 

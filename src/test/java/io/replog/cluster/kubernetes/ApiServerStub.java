@@ -45,6 +45,7 @@ public final class ApiServerStub implements AutoCloseable {
   private volatile Behaviour behaviour = Behaviour.WELL;
   private volatile int statusOfPuts;
   private volatile boolean hasEndpoints = true;
+  private volatile boolean hasNewerEndpoints;
   private @Nullable HttpServer server;
   private JsonObject statefulSet = new JsonObject();
   private List<String> addresses = List.of();
@@ -131,9 +132,28 @@ public final class ApiServerStub implements AutoCloseable {
     addresses = List.copyOf(ips);
     addressPort = portOfAll;
     version++;
+    notifyWatches("MODIFIED", endpoints());
+  }
+
+  /** Adds or deletes another Service's Endpoints, with a field that typed models do not know. */
+  public synchronized void newerEndpoints(boolean exist) {
+    hasNewerEndpoints = exist;
+    notifyWatches(exist ? "ADDED" : "DELETED", newerEndpointsObject());
+  }
+
+  private static JsonObject newerEndpointsObject() {
+    return JsonParser.parseString(
+            """
+            {"apiVersion": "v1", "kind": "Endpoints", "ofTheFuture": true,
+             "metadata": {"name": "other", "namespace": "test", "resourceVersion": "1"}}
+            """)
+        .getAsJsonObject();
+  }
+
+  private void notifyWatches(String type, JsonObject object) {
     JsonObject event = new JsonObject();
-    event.addProperty("type", "MODIFIED");
-    event.add("object", endpoints());
+    event.addProperty("type", type);
+    event.add("object", object);
     for (Watch watch : watches) {
       sendEvent(watch, event);
     }
@@ -291,8 +311,12 @@ public final class ApiServerStub implements AutoCloseable {
       send(exchange, 200, statefulSet);
     } else if (path.equals("/api/v1" + NAMESPACE + "/endpoints")) {
       JsonArray items = new JsonArray();
+      String query = String.valueOf(exchange.getRequestURI().getQuery());
+      if (hasNewerEndpoints && !query.contains("fieldSelector=metadata.name=")) {
+        items.add(newerEndpointsObject());
+      }
       items.add(
-          switch (String.valueOf(exchange.getRequestURI().getQuery())) {
+          switch (query) {
             case "fieldSelector=metadata.name=clients" -> endpointsOf(masters);
             case "fieldSelector=metadata.name=clients-read" -> endpointsOf(readers);
             default -> endpoints();

@@ -23,6 +23,8 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Nodes with Kubernetes discovery, against a stub of the API server. Like pods, the secondaries
@@ -248,6 +250,33 @@ class KubernetesMembersIT {
     scaleUp(3);
     awaitVoting(3);
     master.api().append(Append.of("with four").w(4)).expect(201);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFailingInformerIsAProblemAndTheAddressesStayCurrent(boolean failsFromTheStart) {
+    api.newerEndpoints(failsFromTheStart);
+    master.start();
+    scaleUp(1);
+    awaitVoting(1);
+
+    api.newerEndpoints(true);
+    Wait.untilAsserted(
+        "the metrics show the failure",
+        TO_CHANGE,
+        () ->
+            assertThat(master.api().poll("/prometheus").body())
+                .containsPattern("replog_discovery_down\\S* 1.0"));
+    scaleUp(2);
+    awaitVoting(2);
+    assertThat(discovery()).isEqualTo("DOWN");
+    assertThat(master.api().cluster().text("discovery", "detail"))
+        .contains("the watch of the namespace's Endpoints fails");
+    assertThat(master.process().output()).contains("ofTheFuture");
+
+    api.newerEndpoints(false);
+    Wait.until("the informer works again", TO_CHANGE, () -> discovery().equals("UP"));
+    master.api().append(Append.of("with three").w(3)).expect(201);
   }
 
   @Test

@@ -1,15 +1,14 @@
 # The image of `skaffold dev`. It has a compiler, and its node restarts with new classes in the same container.
 ARG JAVA=25
 
-# The tag sets the versions of Maven and Java, so the Enforcer does not check them.
-FROM maven:3.10-eclipse-temurin-${JAVA}-noble AS libraries
+FROM maven:3.10-eclipse-temurin-${JAVA}-resolute AS libraries
 WORKDIR /build
 COPY pom.xml ./
 # Without sources, the jar contains only the libraries.
-RUN mvn -B -ntp -Denforcer.skip -Dmaven.test.skip=true package
-RUN mvn -B -ntp -Denforcer.skip -Dmaven.test.skip=true -Pprocessors dependency:copy-dependencies -DincludeScope=compile
+RUN mvn -B -ntp -Dmaven.test.skip=true package
+RUN mvn -B -ntp -Dmaven.test.skip=true -Pprocessors dependency:copy-dependencies -DincludeScope=compile
 
-FROM eclipse-temurin:${JAVA}-jdk-noble
+FROM eclipse-temurin:${JAVA}-jdk-resolute
 ENV DEV_CLASSES=/scratch/classes \
     REPLOG_CLUSTER_SHARED_DATA=true \
     REPLOG_JAVA_OPTS=-XX:TieredStopAtLevel=1 \

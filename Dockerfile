@@ -1,16 +1,15 @@
 # The image runs a replog node or any other replog command. Build it with: docker build -t replog .
 ARG JAVA=25
 
-# The tag sets the versions of Maven and Java, so the Enforcer does not check them.
-FROM maven:3.10-eclipse-temurin-${JAVA}-noble AS build
+FROM maven:3.10-eclipse-temurin-${JAVA}-resolute AS build
 WORKDIR /build
 # Download the libraries first: Docker repeats this step only when pom.xml changes.
 COPY pom.xml ./
-RUN mvn -B -ntp -Denforcer.skip -Dmaven.test.skip=true package
+RUN mvn -B -ntp -Dmaven.test.skip=true package
 COPY src/main ./src/main
-RUN mvn -B -ntp -Denforcer.skip -Dmaven.test.skip=true package
+RUN mvn -B -ntp -Dmaven.test.skip=true package
 
-FROM eclipse-temurin:${JAVA}-jre-noble
+FROM eclipse-temurin:${JAVA}-jre-resolute
 # A numeric user id, because runAsNonRoot in Kubernetes cannot check a user name.
 # Mode 711: /data is the working directory, so a command of another user must be able to enter it.
 RUN mkdir -m 711 /data && chown 10001:10001 /data
@@ -18,11 +17,10 @@ WORKDIR /opt/replog
 COPY --from=build /build/target/replog.jar ./
 COPY src/image ./
 # Create the class cache, a file with the loaded and linked classes of a node, which shortens its start. The cache
-# is valid only for the JVM, jar and options that created it. With AOTMode=on the JVM fails if it cannot use the
-# cache; on a machine with much memory, the default heap would be too large for the cache's compressed pointers.
+# is valid only for the JVM, jar and options that created it. With AOTMode=on the JVM fails if it cannot use the cache.
 RUN install -m 755 replog /usr/local/bin/ && chmod 644 jvm.options \
     && bash ./train /opt/replog/replog.jar /opt/replog/replog.aot pod && rm replog train \
-    && REPLOG_HEAP=256m REPLOG_JAVA_OPTS=-XX:AOTMode=on replog master --help >/dev/null
+    && REPLOG_JAVA_OPTS=-XX:AOTMode=on replog master --help >/dev/null
 
 ENV REPLOG_HOST=0.0.0.0 \
     REPLOG_DATA=/data \

@@ -11,6 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -98,6 +99,30 @@ class ImageScriptTest {
     assertThat(run(Map.of(), "bench").output()).contains("-Xmx128m").doesNotContain("AOTCache");
     assertThat(run(Map.of("REPLOG_HEAP", "2g"), "master").output()).contains("-Xmx2g", "AOTCache");
     assertThat(run(Map.of(), "secondary").output()).contains("MaxRAMPercentage=37.5", "AOTCache");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1g, 384", "1024g, 29696"})
+  void theDefaultHeapKeepsTheCompressedPointersOfTheClassCache(String memory, long heapMib)
+      throws Exception {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    Stream.of(run(Map.of(), "master").output().split(" ", -1))
+        .filter(option -> option.contains("RAM") || option.contains("HeapSize"))
+        .forEach(command::add);
+    command.addAll(
+        List.of(
+            "-XX:MaxRAM=" + memory,
+            "-Xms8m",
+            "-XX:+UseSerialGC",
+            "-XX:+PrintFlagsFinal",
+            "-version"));
+
+    Process java = new ProcessBuilder(command).redirectErrorStream(true).start();
+
+    assertThat(new String(java.getInputStream().readAllBytes(), UTF_8))
+        .containsPattern(" MaxHeapSize += " + (heapMib << 20) + " ")
+        .containsPattern(" UseCompressedOops += true ");
   }
 
   @Test

@@ -41,10 +41,19 @@ public final class AccessProperty {
           .setting("auth.open-loopback", bool(), "false")
           .describedAs(
               "A request from `127.0.0.1` or `::1` needs no token, and then has the role `operate`,"
-                  + " if its `Host` is `localhost` or a loopback address. Such a node also works"
+                  + " if its `Host` is `localhost` or a loopback address, and it has none of a"
+                  + " proxy's headers `Forwarded`, `X-Forwarded-*`, `X-Real-IP` and `Via`. Such a"
+                  + " node also works"
                   + " with nodes that have no tokens, and may start without tokens later. The chart"
                   + " [sets this by default](../operate/security.md#kubernetes). Requires"
                   + " `auth.tokens-file`.");
+  public static final Property<Boolean> SHARED_LOOPBACK =
+      TRUST
+          .setting("auth.shared-loopback", bool(), "false")
+          .describedAs(
+              "A request from loopback needs a token in spite of `auth.open-loopback`, whose other"
+                  + " effects stay. The chart sets this in a pod with sidecars, because a proxy"
+                  + " there may add no header.");
   public static final Property<String> TOKENS_SECRET =
       TRUST
           .setting("auth.kubernetes-secret", objectName())

@@ -292,6 +292,8 @@ public record NodeSettings(
    * @param jwtSecret the file with the secrets of signed tokens; null: the node accepts none
    * @param openMetrics whether {@code /prometheus} answers without a token
    * @param openLoopback whether requests from 127.0.0.1 and ::1 need no token
+   * @param sharedLoopback whether they need one all the same, because other programs relay from
+   *     there
    * @param tokensSecret the Kubernetes Secret that a 401 names; null: none
    * @param allowAnonymous whether a node may lack tokens that it had, or that other nodes have
    * @param certificate with which nodes authenticate each other; null: no encryption, and anybody
@@ -307,6 +309,7 @@ public record NodeSettings(
       @Nullable Path jwtSecret,
       boolean openMetrics,
       boolean openLoopback,
+      boolean sharedLoopback,
       @Nullable String tokensSecret,
       boolean allowAnonymous,
       @Nullable Certificate certificate,

@@ -108,6 +108,7 @@ final class TrustSettings {
         jwtSecret,
         settings.get(AccessProperty.OPEN_METRICS),
         openLoopback,
+        settings.get(AccessProperty.SHARED_LOOPBACK),
         settings.find(AccessProperty.TOKENS_SECRET).orElse(null),
         settings.get(AccessProperty.ALLOW_ANONYMOUS),
         certificate,

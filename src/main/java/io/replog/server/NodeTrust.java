@@ -229,6 +229,7 @@ final class NodeTrust {
                 settings.tlsRequired(),
                 settings.openMetrics(),
                 settings.openLoopback(),
+                settings.sharedLoopback(),
                 settings.tokensSecret()));
   }
 

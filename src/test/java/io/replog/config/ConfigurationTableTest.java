@@ -91,8 +91,8 @@ class ConfigurationTableTest {
         | variable | default | description |
         |---|---|---|
         | `REPLOG_JAVA_HOME` |  | The JDK, tried first. |
-        | `REPLOG_HEAP` | `384m` | The maximum heap size. |
-        | `REPLOG_JAVA_OPTS` |  | Additional JVM options, separated by spaces. |
+        | `REPLOG_HEAP` | `384m` | The maximum heap size. A heap of 32 GiB or more turns the class caches off, without a message. |
+        | `REPLOG_JAVA_OPTS` |  | Additional JVM options, separated by spaces. Flight Recorder, JMX, a Java agent, a further `--add-opens` and ZGC each turn the class caches off, without a message. |
         | `REPLOG_COLLECT_CLASSES` | `true` | `false`: do not create the class caches, which halve the start time of nodes and commands. |
         """;
   }

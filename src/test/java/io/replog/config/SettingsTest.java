@@ -170,6 +170,7 @@ class SettingsTest {
           Map.entry("replog.kubernetes.api", "http://a:1"),
           Map.entry("replog.auth.open-metrics", "true"),
           Map.entry("replog.auth.open-loopback", "true"),
+          Map.entry("replog.auth.shared-loopback", "true"),
           Map.entry("replog.auth.allow-anonymous", "true"),
           Map.entry("replog.archive.read-only", "true"),
           Map.entry("replog.tls.required", "false"),

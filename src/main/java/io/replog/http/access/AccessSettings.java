@@ -19,6 +19,7 @@ import org.jspecify.annotations.Nullable;
  * @param tlsRequired whether clients must use TLS too
  * @param openMetrics whether {@code /prometheus} is open to everybody
  * @param openLoopback whether requests from 127.0.0.1 and ::1 need no token
+ * @param sharedLoopback whether they need one all the same, because other programs relay from there
  * @param tokensSecret the Kubernetes Secret that a 401 names; null for none
  */
 public record AccessSettings(
@@ -28,6 +29,7 @@ public record AccessSettings(
     boolean tlsRequired,
     boolean openMetrics,
     boolean openLoopback,
+    boolean sharedLoopback,
     @Nullable String tokensSecret) {
   /** Limits the spaces around a token, because a connection keeps its valid header in memory. */
   private static final int MAX_PADDING = 1100;
@@ -39,7 +41,7 @@ public record AccessSettings(
       MutualTls tls,
       boolean tlsRequired,
       boolean openMetrics) {
-    this(tokens, signed, tls, tlsRequired, openMetrics, false, null);
+    this(tokens, signed, tls, tlsRequired, openMetrics, false, false, null);
   }
 
   /** The settings of a node that accepts no signed tokens. */

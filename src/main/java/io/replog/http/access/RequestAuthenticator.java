@@ -29,6 +29,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -59,6 +60,9 @@ public final class RequestAuthenticator {
 
   private static final Caller LOCAL_OPERATOR =
       new Caller(false, null, Role.OPERATE.text(), null, new Scope.All());
+
+  private static final Pattern PROXY_HEADER =
+      Pattern.compile("Forwarded|X-Forwarded-.*|X-Real-IP|Via", Pattern.CASE_INSENSITIVE);
 
   /** Anybody can send wrong credentials, and could otherwise fill the disk with warnings. */
   private static final Duration WARNING_INTERVAL = Duration.ofSeconds(10);
@@ -124,7 +128,7 @@ public final class RequestAuthenticator {
       return new Caller(
           false, holder.name(), holder.role().text(), null, Scope.of(holder.streams()));
     } else if (given.isEmpty()) {
-      return access.openLoopback() && isFromLoopback(headers, connection)
+      return access.openLoopback() && !access.sharedLoopback() && isPortForward(headers, connection)
           ? LOCAL_OPERATOR
           : Caller.ANONYMOUS;
     } else if (given.size() > 1) {
@@ -153,14 +157,16 @@ public final class RequestAuthenticator {
   /**
    * Returns whether a request comes as those of a port-forward do. The proxy of a service mesh may
    * relay other pods' requests from the rest of 127/8, or with the name of a Service as the host.
+   * Most other proxies add a header.
    */
-  private static boolean isFromLoopback(HttpHeaders headers, ClientConnection connection) {
+  private static boolean isPortForward(HttpHeaders headers, ClientConnection connection) {
     List<String> hosts = headers.getAll(HttpHeaderNames.HOST);
     return connection.channel().remoteAddress() instanceof InetSocketAddress from
         && (NetUtil.LOCALHOST4.equals(from.getAddress())
             || NetUtil.LOCALHOST6.equals(from.getAddress()))
         && hosts.size() == 1
-        && AllowedHosts.isLocalhostOrLoopbackAddress(hosts.getFirst());
+        && AllowedHosts.isLocalhostOrLoopbackAddress(hosts.getFirst())
+        && headers.names().stream().noneMatch(PROXY_HEADER.asMatchPredicate());
   }
 
   /** Returns whether a caller has a permission for a route that is not one of streams. */

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -109,6 +110,21 @@ class OpenLoopbackIT {
                   assertThat(send(node, FORWARD, "GET /cluster", headers, "").status())
                       .as(headers)
                       .isEqualTo(status));
+      for (String header :
+          List.of(
+              "Forwarded: for=192.0.2.1",
+              "X-Forwarded-For: 192.0.2.1",
+              "x-forwarded-proto: https",
+              "X-Forwarded-Host:",
+              "X-Real-IP: 192.0.2.1",
+              "via: 1.1 proxy")) {
+        assertThat(send(node, FORWARD, "GET /messages", LOCAL + "\r\n" + header, "").status())
+            .as(header)
+            .isEqualTo(401);
+        assertThat(send(node, FORWARD, "GET /messages", READER + "\r\n" + header, "").status())
+            .as(header)
+            .isEqualTo(200);
+      }
       String posing = LOCAL + "\r\nReplog-Tenant: \r\nX-Forwarded-For: 127.0.0.1";
       assertThat(send(node, POD, "GET /cluster", posing, "").status()).isEqualTo(401);
       assertThat(send(node, POD, "GET /health/liveness", LOCAL, "").status()).isEqualTo(200);
@@ -134,27 +150,28 @@ class OpenLoopbackIT {
 
   @Test
   void aRolloutTurnsTheTokensOnAndARollbackTurnsThemOff() {
-    Path released = ReleasedJar.of("0.11.0", processes).path();
-    TestCluster cluster = plan(false).masters(2).secondaries(2).make();
-    cluster.nodes().forEach(node -> node.process().setJar(released));
-    cluster.start().awaitWhole();
+    TestCluster cluster = startReleased(false);
 
-    for (boolean isUpgrade : List.of(true, false)) {
-      for (TestNode node : cluster.nodes()) {
-        node.process().stop();
-        node.process().setJar(isUpgrade ? ReplogProcess.jar() : released);
-        if (isUpgrade) {
-          ofTokens.forEach(node.process()::setVariable);
-        } else {
-          ofTokens.keySet().forEach(node.process()::removeVariable);
-        }
-        node.start();
-        cluster.awaitWhole();
-        cluster.masters().forEach(OpenLoopbackIT::awaitAppend);
-      }
-      assertThat(send(cluster.active(), POD, "GET /cluster", LOCAL, "").status())
-          .isEqualTo(isUpgrade ? 401 : 200);
+    rollOut(cluster, ReplogProcess.jar(), process -> ofTokens.forEach(process::setVariable));
+    assertThat(send(cluster.active(), POD, "GET /cluster", LOCAL, "").status()).isEqualTo(401);
+
+    rollOut(cluster, released(), process -> ofTokens.keySet().forEach(process::removeVariable));
+    assertThat(send(cluster.active(), POD, "GET /cluster", LOCAL, "").status()).isEqualTo(200);
+  }
+
+  @Test
+  void aRolloutClosesASharedLoopbackAndARollbackOpensIt() {
+    String shared = "REPLOG_AUTH_SHARED_LOOPBACK";
+    TestCluster cluster = startReleased(true);
+
+    rollOut(cluster, ReplogProcess.jar(), process -> process.setVariable(shared, "true"));
+    for (TestNode node : cluster.nodes()) {
+      assertThat(send(node, FORWARD, "GET /messages", LOCAL, "").status()).isEqualTo(401);
+      assertThat(send(node, FORWARD, "GET /messages", READER, "").status()).isEqualTo(200);
     }
+
+    rollOut(cluster, released(), process -> process.removeVariable(shared));
+    assertThat(send(cluster.active(), FORWARD, "GET /messages", LOCAL, "").status()).isEqualTo(200);
   }
 
   @Test
@@ -172,6 +189,29 @@ class OpenLoopbackIT {
 
     assertThat(master.process().awaitExit(TestNode.TO_START)).isNotZero();
     assertThat(master.process().output()).contains("has run with tokens for every address");
+  }
+
+  private Path released() {
+    return ReleasedJar.of("0.12.0", processes).path();
+  }
+
+  private TestCluster startReleased(boolean hasTokens) {
+    TestCluster cluster = plan(hasTokens).masters(2).secondaries(2).make();
+    cluster.nodes().forEach(node -> node.process().setJar(released()));
+    cluster.start().awaitWhole();
+    return cluster;
+  }
+
+  /** Restarts one node after the other. Each master must take an append after each restart. */
+  private static void rollOut(TestCluster cluster, Path jar, Consumer<ReplogProcess> change) {
+    for (TestNode node : cluster.nodes()) {
+      node.process().stop();
+      node.process().setJar(jar);
+      change.accept(node.process());
+      node.start();
+      cluster.awaitWhole();
+      cluster.masters().forEach(OpenLoopbackIT::awaitAppend);
+    }
   }
 
   /** Waits only through 503, with which a standby answers until it knows the active master. */

@@ -4,12 +4,12 @@
 # Secrets cannot be in a public file, so the pods wait for a Secret. These lines create it, and install:
 #
 # kubectl apply -f k8s/namespace.yaml
-# (a=$(openssl rand -hex 20) c=$(openssl rand -hex 20) r=$(openssl rand -hex 20); kubectl -n replog create -f - <<END
+# (a=$(openssl rand -hex 20) c=$(openssl rand -hex 20) m=$(openssl rand -hex 20) r=$(openssl rand -hex 20); kubectl -n replog create -f - <<END
 # apiVersion: v1
 # kind: Secret
 # metadata: {name: replog-security, labels: {app.kubernetes.io/name: replog, app.kubernetes.io/instance: replog}}
-# stringData: {cluster-secret: "$(openssl rand -hex 24)", append-token: "$a", client-token: "$c", read-token: "$r",
-#   tokens: "writer append $a\nadmin operate $c\nreader read $r\n"}
+# stringData: {cluster-secret: "$(openssl rand -hex 24)", append-token: "$a", client-token: "$c", metrics-token: "$m", read-token: "$r",
+#   tokens: "writer append $a\nadmin operate $c\nmetrics metrics $m\nreader read $r\n"}
 # END
 # )
 # kubectl apply -f k8s/claim.yaml -f k8s/install.yaml

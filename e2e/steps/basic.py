@@ -45,10 +45,11 @@ def strangers(cluster: Cluster, load: Load) -> str:
     return f"{2 * len(addresses) * len(requests)} requests got 401"
 
 
-def plain_request(cluster: Cluster, address: str, line: str, headers: str) -> str:
-    """Sends a request without TLS from the pod of the load, whose shell expands the headers. Returns the whole response."""
+def plain_request(cluster: Cluster, address: str, line: str, headers: str, pod: str = LOAD_POD, container: str = "client") -> str:
+    """Sends a request without TLS from a container, whose shell expands the headers. Returns the whole response."""
     request = rf"{line} HTTP/1.1\r\n{headers}\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
-    return cluster.kubectl("exec", LOAD_POD, "--", "timeout", "30", "bash", "-c", f'exec 3<>/dev/tcp/{address}/8080; printf "{request}" >&3; cat <&3')
+    return cluster.kubectl("exec", pod, "-c", container, "--", "timeout", "30", "bash", "-c",
+                           f'exec 3<>/dev/tcp/{address}/8080; printf "{request}" >&3; cat <&3')
 
 
 def helm_test(cluster: Cluster, load: Load) -> None:

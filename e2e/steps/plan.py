@@ -3,7 +3,7 @@
 from collections.abc import Callable
 from typing import Optional
 
-from . import basic, commands, disks, first_hour, machines, platforms, pods, production, recovery, scaling
+from . import basic, commands, disks, first_hour, machines, platforms, pods, production, recovery, scaling, tokens
 from .cluster import Cluster
 from .load import Load
 
@@ -32,7 +32,8 @@ STEPS: dict[Step, list[Step]] = {
     basic.intact: [basic.install],
     pods.secure: [basic.install],
     basic.strangers: [],
-    pods.default_tokens: [],
+    tokens.default_tokens: [],
+    tokens.sidecar: [],
     production.released: [],
     production.upgrade: [production.released],
     production.rollback: [production.upgrade],
@@ -60,6 +61,7 @@ STEPS: dict[Step, list[Step]] = {
     platforms.quota: [],
     platforms.subchart: [],
     platforms.applied: [],
+    tokens.synced: [],
     scaling.full_machines: [],
     scaling.autoscalers: [scaling.full_machines],
     scaling.appends_alone: [scaling.autoscalers],
@@ -73,13 +75,14 @@ PARTS: dict[str, list[Step]] = {
     "production": [production.released, production.upgrade, production.production, production.active_pod, production.pause,
                    production.rollout],
     "pods": [pods.tail, pods.master_pod, pods.secondary_pod, pods.lost_claim, pods.lost_majority, pods.rotate_secret, pods.api_down,
-             pods.chaos, pods.reinstall, basic.intact, pods.secure, pods.default_tokens, production.rollback],
+             pods.chaos, pods.reinstall, basic.intact, pods.secure, tokens.default_tokens, tokens.sidecar, production.rollback],
     "machines": [machines.rescue, machines.drain, machines.cut_link, machines.lost_node, machines.no_leader],
     "disks": [disks.compaction, disks.stalled_disk, disks.restore, disks.backfill],
     "recovery": [recovery.recover_secondary, recovery.copied],
     "commands": [commands.helm4, commands.commands],
     "commands-production": [commands.commands_production],
-    "platforms": [first_hour.first_hour, platforms.same_objects, platforms.wrong_claims, platforms.quota, platforms.subchart, platforms.applied],
+    "platforms": [first_hour.first_hour, platforms.same_objects, platforms.wrong_claims, platforms.quota, platforms.subchart, platforms.applied,
+                  tokens.synced],
     "scaling": [scaling.full_machines, scaling.autoscalers, scaling.appends_alone, scaling.readers, scaling.fewer_machines, scaling.stopped],
 }
 GATE = ("basic", "production")

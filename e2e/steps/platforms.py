@@ -16,7 +16,7 @@ from .basic import helm_test, readme
 from .cluster import CHART, LOAD, LOAD_POD, RELEASE, SECONDARIES, Cluster, Failed, extract, printed, run, settings, until
 from .load import Load
 from .pods import lost_majority, tail
-from .shared import delete_namespace, new_namespace, other_machines, released_chart, using_helm4
+from .shared import delete_namespace, idle_container, new_namespace, other_machines, released_chart, using_helm4
 
 GUIDE = "operate/kubernetes.md"
 IDLE = {"image.repository": "absent", "image.tag": "absent", "image.pullPolicy": "Never"}  # pods that bind their claims, and start no node
@@ -150,8 +150,7 @@ def quota(cluster: Cluster, load: Load) -> str:
 def subchart(cluster: Cluster, load: Load) -> None:
     """a parent chart turns replog on by a condition, with sidecars: the manual's exec, logs and recovery work, and its deletion spares the parent"""
     new_namespace(cluster, load)
-    beside = {"name": "beside", "image": load.image, "command": ["sh", "-c", "trap exit TERM; sleep infinity & wait"],
-              "securityContext": {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}}
+    beside = idle_container(load)
     first = [{**beside, "name": "first", "command": ["true"]}]
     values = {"global": {"imagePullSecrets": ["parent"]}, "replog": {
         "master": {"sidecars": [beside], "initContainers": first}, "secondaries": {"initContainers": first}, "security": {"allowAnonymous": True}}}

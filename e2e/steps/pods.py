@@ -9,11 +9,9 @@ import subprocess
 import tempfile
 import time
 
-from .basic import helm_test, plain_request
-from .cluster import CHART, LOAD_POD, MASTER, OURS, RELEASE, SECONDARIES, Cluster, Failed, extract, run, settings, until
-from .first_hour import expect
+from .basic import helm_test
+from .cluster import CHART, LOAD_POD, MASTER, OURS, SECONDARIES, Cluster, Failed, extract, run, until
 from .load import Load
-from .shared import new_namespace, released_chart
 
 
 def tail(cluster: Cluster, load: Load) -> None:
@@ -184,28 +182,3 @@ def secure(cluster: Cluster, load: Load) -> None:
     cluster.helm("rollback")
     if cluster.get(secret)["data"]["client-token"] != base64.b64encode(b"replaced").decode():
         raise Failed("helm rollback brought a replaced token back")
-
-
-def default_tokens(cluster: Cluster, load: Load) -> str:
-    """the last release with standbys, under load: --reuse-values needs no tokens, another upgrade turns them on, and a rollback off"""
-    def expect_status(status: int) -> None:
-        cluster.await_settled(2, 2)
-        load.more()
-        for address in (RELEASE, f"{RELEASE}-read"):
-            expect(plain_request(cluster, address, "GET /cluster", f"Host: {RELEASE}"), f"^HTTP/1.1 {status} ")
-
-    new_namespace(cluster, load)
-    values = {**cluster.given, "master.replicaCount": "2"}
-    with tempfile.TemporaryDirectory() as directory:
-        cluster.helm("install", released_chart(directory), *settings({**values, **cluster.released_image}))
-    load.ensure(with_token=True)
-    expect_status(200)
-    cluster.helm("upgrade", str(CHART), "--reuse-values", *settings(values))
-    expect_status(200)
-    cluster.helm("upgrade", str(CHART), *settings(values))
-    expect_status(401)
-    cluster.helm("rollback", "1")
-    expect_status(200)
-    if refused := re.findall(r"(?m)^.* failed .*(?:unauthenticated|forbidden).*", cluster.kubectl("logs", LOAD_POD)):
-        raise Failed(f"{len(refused)} appends with a token were refused, first {refused[0]}")
-    return f"{load.check()} answered appends"

@@ -46,6 +46,12 @@ def released_chart(directory: str) -> str:
     return f"{directory}/replog"
 
 
+def idle_container(load: Load) -> dict[str, object]:
+    """A restricted container that only waits, as a sidecar."""
+    return {"name": "beside", "image": load.image, "command": ["sh", "-c", "trap exit TERM; sleep infinity & wait"],
+            "securityContext": {"allowPrivilegeEscalation": False, "capabilities": {"drop": ["ALL"]}}}
+
+
 def archive_values(cluster: Cluster) -> dict[str, str]:
     """Creates the Secret for the S3 server, and returns the values for a new archive there; none without a server."""
     if not os.environ.get("E2E_S3_ENDPOINT"):

@@ -37,7 +37,7 @@ secondaries:
   tolerations: []
   # -- Annotations of the StatefulSet
   annotations: {}
-  # -- Further containers of each secondary's pod
+  # -- Further containers of each secondary's pod. With `security.podTokens`, they and a port-forward need a token
   sidecars: []
   # -- Init containers of each secondary's pod
   initContainers: []
@@ -84,7 +84,7 @@ master:
   tolerations: []
   # -- Annotations of the Deployment
   annotations: {}
-  # -- Further containers of each master's pod
+  # -- Further containers of each master's pod. With `security.podTokens`, they and a port-forward need a token
   sidecars: []
   # -- Init containers of each master's pod. They run before a restore
   initContainers: []
@@ -122,9 +122,9 @@ persistence:
     whenScaled: Retain
 
 # -- Stop all pods and scheduled jobs, remove the autoscalers and the alerts, and keep every PersistentVolumeClaim.
-# `false` resumes with at least as many secondaries as ran. **Under Argo CD and `helm template`, nothing refuses a pause
-# that loses the only copy of the log**, and your values alone decide that number: see "Argo CD and `helm template`" in
-# docs/operate/kubernetes.md
+# `false` resumes with at least as many secondaries as ran. **Under Argo CD and `helm template`, the chart cannot check
+# that a secondary has a copy of the log**, and your values alone decide that number: see "Argo CD and `helm template`"
+# in docs/operate/kubernetes.md
 paused: false
 
 archive:
@@ -253,17 +253,19 @@ security:
   # -- Require a token and TLS from all clients, also through a port-forward. The notes of the release
   # (`helm get notes`) show how a client gets the token and the CA certificate
   enabled: false
-  # -- Without `enabled`, require a token from other pods, but no TLS. A port-forward and `kubectl exec` need no token.
-  # Has no effect with `allowAnonymous`, or without `nodes`
+  # -- Without `enabled`, require a token from other pods, but no TLS. `kubectl exec` needs no token, and a
+  # port-forward needs one only to a pod with sidecars. Has no effect with `allowAnonymous`, or without `nodes`
   podTokens: true
-  # -- Nodes authenticate each other by mutual TLS. The chart generates the shared secret. `helm template` generates a
-  # new secret each time: use `auth.existingSecret` there, or `false` for experiments
+  # -- Nodes authenticate each other by mutual TLS. The shared secret is in the Secret of `auth`
   nodes: true
   # -- Let all clients, also those outside the namespace, read, append and change the cluster without a token. Without
   # `enabled`, an Ingress, an HTTPRoute, a LoadBalancer and a NodePort need this value
   allowAnonymous: false
 
 auth:
+  # -- Generate the Secret `replog-security`. `false`: you create it, with the keys of `existingSecret`, and `security`
+  # alone says who needs a token. Set it for Argo CD and `helm template`, which would generate new tokens each time
+  createSecret: true
   # -- Name of an existing Secret that replaces the generated one. Keys: `tokens` (lines of `NAME ROLE TOKEN`),
   # `cluster-secret` (at least 32 characters), `client-token` (one of the tokens, for `helm test` and `kubectl exec`)
   # and, with a ServiceMonitor, `metrics-token` (a token with the role `metrics`). Implies `security.enabled`

@@ -214,6 +214,16 @@ taken from 0.11.0 lack podTokens, so that release stays as it is. Settings of th
 {{- if $isOn }}true{{ end -}}
 {{- end -}}
 
+{{/*
+True if a role's pods require a token also from loopback in spite of replog.podTokens, given that role's values ("role").
+A sidecar may be a proxy, whose requests a node cannot tell from those of a port-forward. An init container that restarts is a sidecar too.
+*/}}
+{{- define "replog.sharesLoopback" -}}
+{{- $hasSidecars := .role.sidecars -}}
+{{- range .role.initContainers }}{{ $hasSidecars = or $hasSidecars (eq (toString .restartPolicy) "Always") }}{{ end -}}
+{{- if and $hasSidecars (include "replog.podTokens" .root) }}true{{ end -}}
+{{- end -}}
+
 {{/* True if a client in another pod needs a token. */}}
 {{- define "replog.anyTokens" -}}{{ or (include "replog.tokens" .) (include "replog.podTokens" .) }}{{- end -}}
 
@@ -269,7 +279,13 @@ Secret would drop its certificates for the user's cluster secret, or for no auth
 {{- if .Values.tls.certManager }}{{ include "replog.fullname" . }}-node{{ else }}{{ .Values.tls.existingSecret }}{{ end -}}
 {{- end -}}
 
-{{/* True if the chart creates the Secret with the cluster secret and the first token. */}}
+{{/*
+True unless the user creates the Secret of replog.ownSecret. Values that --reuse-values has taken from a chart before 0.13.0
+lack createSecret.
+*/}}
+{{- define "replog.createsSecret" -}}{{ if ne (toString .Values.auth.createSecret) "false" }}true{{ end }}{{- end -}}
+
+{{/* True if the Secret with the cluster secret and the tokens has the chart's name for it, PREFIX-security. */}}
 {{- define "replog.ownSecret" -}}
 {{- if and (not .Values.auth.existingSecret) (or .Values.security.enabled .Values.security.nodes) }}true{{ end -}}
 {{- end -}}
@@ -504,7 +520,7 @@ a namespace such as "tools" it is also a public domain, whose owner could reach 
 - name: REPLOG_HTTP_MAX_CONNECTION_AGE
   value: 2m
 {{- end }}
-{{- /* kubectl shows the exit code 143 as an error. replog.checkVersion looks for this variable. */}}
+{{- /* kubectl shows the exit code 143 as an error. */}}
 - name: REPLOG_KUBERNETES_EXIT_ZERO
   value: "true"
 {{- with .Values.http.origins }}

@@ -72,11 +72,19 @@ A recovery covers every claim, because any of them may be the newest.
 {{- range dig "status" "conditions" list . }}{{ if and (eq .type "Ready") (eq .status "True") }}true{{ end }}{{ end -}}
 {{- end -}}
 
-{{/* Rejects an upgrade of an existing StatefulSet ("live") that would end the last copy of the log with a master's pod. */}}
+{{/*
+Rejects a pause or a recovery that would end the last copy of the log with a master's pod. The cluster decides if the
+StatefulSet ("live") can be read. Otherwise, as under Argo CD and `helm template`, the values decide.
+*/}}
 {{- define "replog.checkStop" -}}
 {{- $root := .root -}}
 {{- if and $root.Values.paused (include "replog.recoverFrom" $root) -}}
 {{- fail "recover.from: a recovery needs running secondaries; set paused=false" -}}
+{{- end -}}
+{{- $stop := ternary "paused" "recover.from" (not (empty $root.Values.paused)) -}}
+{{- $hasSecondaries := or $root.Values.secondaries.autoscaling.enabled (int $root.Values.secondaries.replicaCount) -}}
+{{- if and (not .live) (include "replog.stopped" $root) (not $hasSecondaries) (not (include "replog.master.claim" $root)) -}}
+{{- fail (printf "%s: the values name no secondary and no PVC for a master, so the log would end with the master's pod. Raise secondaries.replicaCount in a change of its own, and wait until `replog status` shows a secondary voting" $stop) -}}
 {{- end -}}
 {{- if and .live (include "replog.stopped" $root) -}}
 {{- $record := (lookup "v1" "ConfigMap" $root.Release.Namespace (include "replog.record" $root)).data | default dict -}}
@@ -86,7 +94,7 @@ A recovery covers every claim, because any of them may be the newest.
 {{- /* the record may be gone, or the master may not have noted the seats yet */ -}}
 {{- $isAlone := ternary (empty $record.seats) (or $root.Values.paused (not (dig "spec" "replicas" 0 $.live))) (hasKey $record "seats") -}}
 {{- if and $isEphemeral (include "replog.isReady" $pod) $isAlone -}}
-{{- fail (printf "%s: no secondary has a vote, so the log would end with the pod %s. Add a secondary first, and wait until `replog status` shows it voting" (ternary "paused" "recover.from" (not (empty $root.Values.paused))) $pod.metadata.name) -}}
+{{- fail (printf "%s: no secondary has a vote, so the log would end with the pod %s. Add a secondary first, and wait until `replog status` shows it voting" $stop $pod.metadata.name) -}}
 {{- end -}}
 {{- end -}}
 {{- end -}}

@@ -128,6 +128,10 @@ spec:
           args: [master]
           env:
             {{- include "replog.env" . | nindent 12 }}
+            {{- if include "replog.sharesLoopback" (dict "root" . "role" .Values.master) }}
+            - name: REPLOG_AUTH_SHARED_LOOPBACK
+              value: "true"
+            {{- end }}
             - name: POD_IP
               valueFrom:
                 fieldRef:

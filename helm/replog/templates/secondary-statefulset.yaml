@@ -1,7 +1,7 @@
-{{- include "replog.checkVersion" . -}}
-{{- include "replog.checkDefaults" . -}}
 {{- $live := dict -}}
 {{- if .Release.IsUpgrade }}{{ $live = lookup "apps/v1" "StatefulSet" .Release.Namespace (include "replog.secondary" .) }}{{ end -}}
+{{- include "replog.checkVersion" (dict "live" $live "root" .) -}}
+{{- include "replog.checkDefaults" . -}}
 {{- include "replog.checkTokens" (dict "live" $live "root" .) -}}
 {{- include "replog.checkSecret" (dict "live" $live "root" .) -}}
 {{- $present := dict "live" $live "root" . -}}
@@ -88,6 +88,10 @@ spec:
           {{- end }}
           env:
             {{- include "replog.env" . | nindent 12 }}
+            {{- if include "replog.sharesLoopback" (dict "root" . "role" .Values.secondaries) }}
+            - name: REPLOG_AUTH_SHARED_LOOPBACK
+              value: "true"
+            {{- end }}
             - name: POD_INDEX
               valueFrom:
                 fieldRef:

@@ -4,9 +4,10 @@
 {{- /* a restore keeps a saved Secret, so that the tokens and the authority of the clients stay valid */ -}}
 {{- if or .Release.IsUpgrade (.Values.restore).url }}{{ $live = lookup "v1" "Secret" .Release.Namespace $name }}{{ end }}
 {{- $managed := dig "metadata" "annotations" "meta.helm.sh/release-name" "" $live }}
-{{- if or (not $live) $managed }}
+{{- /* Helm would delete a Secret that it manages if the chart left it out */}}
+{{- if or (and (not $live) (include "replog.createsSecret" .)) $managed }}
 # Each install makes this Secret, as a hook: then no upgrade or rollback changes it. In a release that has it as an object
-# already, it stays one. `helm template` generates new values each time: set auth.existingSecret if you use it.
+# already, it stays one. `helm template` generates new values each time: set auth.createSecret=false if you use it.
 apiVersion: v1
 kind: Secret
 metadata:

@@ -120,6 +120,36 @@ class ChartPauseTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"paused, true", "recover.from, 0"})
+  void withoutAClusterTheValuesShowThatAStopEndsTheOnlyCopy(String stop, String value) {
+    Map<String, ?> alone = Map.of(stop, value, "secondaries.replicaCount", 0);
+    for (var ephemeral :
+        List.of(
+            with(alone, "master.persistence.enabled", false),
+            with(alone, "master.replicaCount", 2),
+            with(with(alone, "master.replicaCount", 2), "master.ephemeralVolume.enabled", true))) {
+      assertThatThrownBy(() -> Chart.text(ephemeral))
+          .hasMessageContainingAll(stop + ": the values name no secondary", "the log would end");
+      for (var harmless :
+          List.of(
+              with(ephemeral, "secondaries.replicaCount", 1),
+              with(ephemeral, "secondaries.autoscaling.enabled", true))) {
+        assertThatCode(() -> Chart.text(harmless)).doesNotThrowAnyException();
+      }
+    }
+    assertThatCode(() -> Chart.text(alone)).as("with a PVC").doesNotThrowAnyException();
+  }
+
+  @Test
+  void secondariesThatKeepTheirVotesAtZeroAllowAPause() throws IOException {
+    Map<String, ?> zero = with(STANDBYS, "secondaries.replicaCount", 0);
+    try (ClusterStub cluster = new ClusterStub(zero)) {
+      cluster.runMaster(zero, SEATS);
+      assertThatCode(() -> cluster.upgrade(with(zero, "paused", true))).doesNotThrowAnyException();
+    }
+  }
+
+  @ParameterizedTest
   @CsvSource({"1, 0", "2, 0", "2, 1", "3, 1", "4, 2"})
   void aBackfillKeepsMoreThanHalfOfTheClaims(int now, int wanted) throws IOException {
     Map<String, ?> deletes = with(STANDBYS, "persistence.retention.whenScaled", "Delete");

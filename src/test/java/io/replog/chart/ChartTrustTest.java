@@ -3,6 +3,7 @@ package io.replog.chart;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
@@ -10,6 +11,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests how the chart mounts and uses Secrets for tokens, certificates and keys. */
 @Tag("slow")
@@ -105,7 +107,7 @@ class ChartTrustTest {
     assertThat(endpoint.text("scheme")).isEqualTo("https");
     assertThat(endpoint.text("authorization.credentials.name")).isEqualTo("replog-auth");
 
-    Map<String, String> open = new java.util.HashMap<>(BOTH);
+    Map<String, String> open = new HashMap<>(BOTH);
     open.put("auth.openMetrics", "true");
     assertThat(scrapedEndpoint(open).has("authorization")).isFalse();
   }
@@ -145,6 +147,44 @@ class ChartTrustTest {
               assertThat(pod.parts("containers").getFirst().has("livenessProbe.httpGet.scheme"))
                   .isFalse();
             });
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "master.sidecars, , true, false",
+    "secondaries.sidecars, , false, true",
+    "master.initContainers, Always, true, false",
+    "secondaries.initContainers, Always, false, true",
+    "master.initContainers, , false, false"
+  })
+  void onlyAPodWithASidecarRequiresATokenFromLoopback(
+      String list, String restartPolicy, boolean ofMaster, boolean ofSecondary) {
+    var values = new HashMap<>(Map.of(list + "[0].name", "proxy", list + "[0].image", "proxy"));
+    if (restartPolicy != null) {
+      values.put(list + "[0].restartPolicy", restartPolicy);
+    }
+    assertThat(pods(Chart.objects(values)))
+        .map(pod -> "true".equals(environment(pod).get("REPLOG_AUTH_SHARED_LOOPBACK")))
+        .containsExactly(ofMaster, ofSecondary);
+    assertThat(Chart.notes(values).contains("Bearer $TOKEN\") http://localhost:8080/messages"))
+        .isEqualTo(ofMaster);
+
+    values.put("security.podTokens", "false");
+    assertThat(Chart.text(values)).doesNotContain("LOOPBACK");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void withTheUsersSecretEveryRenderingIsTheSameAndKeepsTheMode(boolean isStrict) {
+    var values = Map.of("auth.createSecret", false, "security.enabled", isStrict);
+    assertThat(Chart.text(values)).isEqualTo(Chart.text(values));
+    assertThat(Chart.objects(values))
+        .map(Manifest::fields)
+        .isEqualTo(
+            Chart.objects(Map.of("security.enabled", isStrict)).stream()
+                .filter(object -> !object.kind().equals("Secret"))
+                .map(Manifest::fields)
+                .toList());
   }
 
   @Test

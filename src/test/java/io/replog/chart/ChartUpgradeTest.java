@@ -54,33 +54,30 @@ class ChartUpgradeTest {
 
   @ParameterizedTest
   @CsvSource({
-    "replog:0.10.0, master, false, true",
-    "replog:0.10.0, secondary, false, true",
-    "registry:5000/replog:0.6.0@sha256:0a, master, true, true",
-    "replog:pinned, master, false, true",
-    "replog:pinned, master, true, false",
-    "replog:0.11.0, master, false, false",
-    "replog:0.10.0, test, false, false"
+    "replog:0.11.0, master, replog-0.12.0, true",
+    "replog:0.11.0, secondary, replog-0.11.0, true",
+    "registry:5000/replog:0.6.0@sha256:0a, master, replog-0.12.0, true",
+    "replog:pinned, master, replog-0.11.0, true",
+    "replog@sha256:0a, master, alias-0.9.0_0a1b, true",
+    "replog:pinned, master, replog-0.12.0, false",
+    "replog:0.12.0, master, replog-0.11.0, false",
+    "replog:0.11.0, test, replog-0.11.0, false"
   })
-  void theChartReplacesNoPodThatIsOlderThan011(
-      String image, String component, boolean isOfALaterChart, boolean isRefused)
-      throws IOException {
+  void theChartReplacesNoPodThatIsOlderThan012(
+      String image, String component, String chart, boolean isRefused) throws IOException {
     try (ClusterStub cluster = new ClusterStub(Map.of())) {
       Manifest pod = cluster.runMaster(Map.of(), "secondary-0");
       pod.part("metadata.labels").fields().put("app.kubernetes.io/component", component);
-      Manifest container = pod.parts("spec.containers").getFirst();
-      container.fields().put("image", image);
-      if (!isOfALaterChart) {
-        ((List<?>) container.at("env")).removeIf(one -> one.toString().contains("EXIT_ZERO"));
-      }
+      pod.parts("spec.containers").getFirst().fields().put("image", image);
+      cluster.labelChart(chart);
       Map<String, ?> three = Map.of("secondaries.replicaCount", 3);
 
       if (isRefused) {
         for (Map<String, ?> values : List.of(three, Map.of("paused", true))) {
           assertThatThrownBy(() -> cluster.upgrade(values))
               .hasMessageContainingAll(
-                  "the pod replog-master-1 (image " + image + ") is older than 0.11.0",
-                  "upgrade to the chart and image of 0.11.0 first, or stop all nodes first",
+                  "the pod replog-master-1 (image " + image + ") is older than 0.12.0",
+                  "up to the chart and image of 0.12.0, or stop all nodes first",
                   "0.6.0 and earlier must go through 0.11.0, because a pause can lose their log",
                   "docs/operate/upgrades.md#older-clusters");
         }
@@ -151,10 +148,30 @@ class ChartUpgradeTest {
   }
 
   @Test
+  void reusedValuesKeepTheTokensAsTheyAre() throws IOException {
+    assertThat(withReusedValues(Chart.HOME.resolve("ci/default-values.yaml")).toString())
+        .contains("REPLOG_AUTH_TOKENS_FILE", "REPLOG_AUTH_OPEN_LOOPBACK");
+    Path of011 = Files.writeString(directory.resolve("values.yaml"), "security: {podTokens: null}");
+    assertThat(withReusedValues(of011).toString())
+        .doesNotContain("REPLOG_AUTH", "REPLOG_TOKEN_FILE");
+  }
+
+  @Test
+  void anUpgradeMayAddAndRemoveSidecars() throws IOException {
+    Map<String, ?> sidecar =
+        Map.of("secondaries.sidecars[0].name", "proxy", "secondaries.sidecars[0].image", "proxy");
+    try (ClusterStub cluster = new ClusterStub(Map.of())) {
+      assertThat(cluster.upgrade(sidecar).toString()).contains("SHARED_LOOPBACK");
+    }
+    try (ClusterStub cluster = new ClusterStub(sidecar)) {
+      assertThat(cluster.upgrade(Map.of()).toString())
+          .contains("{$patch=delete, name=REPLOG_AUTH_SHARED_LOOPBACK}");
+    }
+  }
+
+  @Test
   void theDefaultTokensComeWithEveryUpgradeThatReusesNoValuesAndCanBeTurnedOff()
       throws IOException {
-    assertThat(withReusedValues(Chart.HOME.resolve("ci/default-values.yaml")).toString())
-        .doesNotContain("REPLOG_AUTH", "REPLOG_TOKEN_FILE");
     Map<String, ?> off = Map.of("security.podTokens", false);
     try (ClusterStub cluster = new ClusterStub(off)) {
       assertThat(cluster.upgrade(Map.of()).toString()).contains("REPLOG_AUTH_TOKENS_FILE");
@@ -260,7 +277,7 @@ class ChartUpgradeTest {
 
   /** With --reuse-values, the defaults of the installed chart replace those of the new one. */
   private List<Manifest> withReusedValues(Path own) throws IOException {
-    Path released = Path.of("src/test/resources/released/values-0.11.0.yaml");
+    Path released = Path.of("src/test/resources/released/values-0.12.0.yaml");
     Object values = merged(load(released), load(own));
     Object unset = merged(nulled(load(Chart.HOME.resolve("values.yaml")), values), values);
     return Chart.objects(Files.writeString(directory.resolve("reused"), new Yaml().dump(unset)));

@@ -108,6 +108,13 @@ final class ClusterStub implements AutoCloseable {
         Map.of("kind", "Secret", "apiVersion", "v1", "metadata", Map.of("name", name)));
   }
 
+  /** Names the chart that has made the StatefulSet, such as {@code replog-0.12.0}. */
+  @SuppressWarnings("unchecked") // the constructor has stored a manifest's fields
+  void labelChart(String chart) {
+    Manifest set = new Manifest((Map<String, Object>) responses.get(STATEFUL_SET));
+    set.part("metadata.labels").fields().put("helm.sh/chart", chart);
+  }
+
   void addClaim(String name) {
     addClaim(name, "volumeName: disk, resources: {requests: {storage: 1Gi}}");
   }

@@ -179,14 +179,9 @@ retention:
   absentAfter: ""
 
 compaction:
-  # -- Free the disk space of deleted streams, even behind older live data. Once this has been on, the cluster cannot
-  # return to 0.3.0: upgrade first, and switch it on separately
-  enabled: false
-
-messages:
-  # -- What `GET /messages` lists as JSON by default: `messages` leaves out the entries of streams and of compaction,
-  # and passes over holes. Empty: `entries`
-  show: ""
+  # -- Compaction frees the disk space of deleted streams. Null: it begins with the first stream. `true` begins it at
+  # once, also in a log of plain messages, and `false` holds or pauses it
+  enabled: null
 
 streams:
   # -- While the table of streams is over three quarters full, the master forgets the keys and producers that have been
@@ -201,7 +196,7 @@ log:
   level: ""
 
 erase:
-  # -- Cron schedule of a job that runs `replog erase`: `0 3 * * 0`. Requires `compaction.enabled`; with
+  # -- Cron schedule of a job that runs `replog erase`: `0 3 * * 0`. With
   # `auth.existingSecret`, `client-token` needs the role `operate`. Empty: no job
   schedule: ""
   # -- Agree that each erasure deletes the earlier restore points of the archive. Required with an archive
@@ -255,14 +250,17 @@ http:
   origins: []
 
 security:
-  # -- Require a token and TLS from clients. The notes of the release (`helm get notes`) show how a client gets the
-  # token and the CA certificate
+  # -- Require a token and TLS from all clients, also through a port-forward. The notes of the release
+  # (`helm get notes`) show how a client gets the token and the CA certificate
   enabled: false
+  # -- Without `enabled`, require a token from other pods, but no TLS. A port-forward and `kubectl exec` need no token.
+  # Has no effect with `allowAnonymous`, or without `nodes`
+  podTokens: true
   # -- Nodes authenticate each other by mutual TLS. The chart generates the shared secret. `helm template` generates a
   # new secret each time: use `auth.existingSecret` there, or `false` for experiments
   nodes: true
-  # -- Let clients outside the namespace read, append and change the cluster without a token. Without tokens, an
-  # Ingress, an HTTPRoute, a LoadBalancer and a NodePort need this value
+  # -- Let all clients, also those outside the namespace, read, append and change the cluster without a token. Without
+  # `enabled`, an Ingress, an HTTPRoute, a LoadBalancer and a NodePort need this value
   allowAnonymous: false
 
 auth:
@@ -304,8 +302,8 @@ ingress:
   className: ""
   # -- Host name. Empty: all hosts
   host: ""
-  # -- Name of an existing Secret with the certificate for `host`. Empty: the controller's default certificate if
-  # clients need tokens, else no TLS
+  # -- Name of an existing Secret with the certificate for `host`. Empty: the controller's default certificate with
+  # `security.enabled`, else no TLS
   tlsSecret: ""
   # -- Annotations of the Ingress
   annotations: {}
@@ -367,8 +365,8 @@ rbac:
 networkPolicy:
   # -- Create NetworkPolicies. They do not affect port-forwards and probes, which come from the Kubernetes node
   enabled: true
-  # -- Peers (NetworkPolicy) that may connect to the masters. Empty: every pod of the namespace; with tokens or
-  # `security.allowAnonymous`, everybody
+  # -- Peers (NetworkPolicy) that may connect to the masters. Empty: every pod of the namespace; with
+  # `security.enabled` or `security.allowAnonymous`, everybody
   clients: []
   # -- Peers (NetworkPolicy) that may connect to the secondaries, in addition to the pods of the release. Default: every
   # pod in the namespace

@@ -150,7 +150,7 @@ class OpenLoopbackIT {
 
   @Test
   void aRolloutTurnsTheTokensOnAndARollbackTurnsThemOff() {
-    TestCluster cluster = startReleased(false);
+    TestCluster cluster = startReleased(plan(false));
 
     rollOut(cluster, ReplogProcess.jar(), process -> ofTokens.forEach(process::setVariable));
     assertThat(send(cluster.active(), POD, "GET /cluster", LOCAL, "").status()).isEqualTo(401);
@@ -162,7 +162,7 @@ class OpenLoopbackIT {
   @Test
   void aRolloutClosesASharedLoopbackAndARollbackOpensIt() {
     String shared = "REPLOG_AUTH_SHARED_LOOPBACK";
-    TestCluster cluster = startReleased(true);
+    TestCluster cluster = startReleased(plan(true).token("the-token-of-a-reader"));
 
     rollOut(cluster, ReplogProcess.jar(), process -> process.setVariable(shared, "true"));
     for (TestNode node : cluster.nodes()) {
@@ -195,8 +195,8 @@ class OpenLoopbackIT {
     return ReleasedJar.of("0.12.0", processes).path();
   }
 
-  private TestCluster startReleased(boolean hasTokens) {
-    TestCluster cluster = plan(hasTokens).masters(2).secondaries(2).make();
+  private TestCluster startReleased(TestCluster.Plan plan) {
+    TestCluster cluster = plan.masters(2).secondaries(2).make();
     cluster.nodes().forEach(node -> node.process().setJar(released()));
     cluster.start().awaitWhole();
     return cluster;

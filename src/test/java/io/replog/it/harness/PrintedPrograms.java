@@ -73,19 +73,28 @@ public final class PrintedPrograms implements AutoCloseable {
 
   /** Starts a program of {@code docs/use/recipes.md} against a URL, after a shell's commands. */
   public Program recipe(String heading, String url, String setup) throws IOException {
-    return javaScript("use/recipes.md", heading, url, setup);
+    return javaScript("use/recipes.md", List.of(heading), url, setup);
+  }
+
+  /** Starts several recipes as one program. */
+  public Program recipes(List<String> headings, String url) throws IOException {
+    return javaScript("use/recipes.md", headings, url, "");
   }
 
   /** Starts a program of {@code docs/use/workers.md} in the same way. */
   public Program worker(String heading, String url, String setup) throws IOException {
-    return javaScript("use/workers.md", heading, url, setup);
+    return javaScript("use/workers.md", List.of(heading), url, setup);
   }
 
-  private Program javaScript(String page, String heading, String url, String setup)
+  private Program javaScript(String page, List<String> headings, String url, String setup)
       throws IOException {
+    List<String> source = new ArrayList<>();
+    for (String heading : headings) {
+      source.addAll(blocks(page, heading, "js"));
+    }
     return start(
         "recipe.mjs",
-        String.join("\n", blocks(page, heading, "js")),
+        String.join("\n", source),
         "%s REPLOG_URL=%s exec node recipe.mjs".formatted(setup, url));
   }
 

@@ -59,6 +59,15 @@ class BackupCommandsTest {
   void place() {
     file = directory.resolve("backup.ndjson");
     node.answersTo("/kept", 404, PROBLEM, "{\"type\":\"urn:replog:problem:not-found\"}");
+    masterHasCommitted(1);
+  }
+
+  private void masterHasCommitted(long sequence) {
+    node.answersTo(
+        "/messages?last=1&limit=1&show=entries&concern=linearizable",
+        200,
+        NDJSON,
+        "{\"sequence\":%d,\"epoch\":1,\"timestamp\":5,\"message\":\"\"}\n".formatted(sequence));
   }
 
   private int replog(String... arguments) {
@@ -238,7 +247,7 @@ class BackupCommandsTest {
     exported("c", null);
     List<String> all = lines().lines().map(line -> line + "\n").toList();
     String view =
-        "{\"node\":\"s\",\"role\":\"SECONDARY\",\"firstSequence\":3,\"committedSequence\":3";
+        "{\"node\":\"s\",\"role\":\"STANDBY\",\"firstSequence\":3,\"committedSequence\":3";
     for (int first = 1; first <= 3; first++) {
       node.answers(200, JSON, view + (first == 3 ? "}" : ",\"archive\":{\"url\":\"s3://b\"}}"));
       if (first == 1) {
@@ -261,10 +270,15 @@ class BackupCommandsTest {
         .doesNotContain("begins with entry 1");
 
     node.answers(200, JSON, view + ",\"archive\":{\"url\":\"\"}}");
+    assertThat(replog("export", "--file", file.toString())).isOne();
+    assertThat(err.toString()).contains("s lacks the URL of its cluster's archive");
+    node.answers(200, JSON, view + ",\"archive\":{\"url\":\"\"}}");
     node.answers(200, JSON, "{\"hash\":\"%s\"}".formatted(log.get(1).hash()));
     node.answers(200, NDJSON, all.getLast());
     Path local = directory.resolve("without-the-setting");
-    assertThat(replog("export", "--file", local.toString())).as(err.toString()).isZero();
+    assertThat(replog("export", "--from=3", "--file", local.toString()))
+        .as(err.toString())
+        .isZero();
     assertThat(Files.readAllLines(local)).hasSize(1);
 
     node.answers(200, JSON, view + ",\"archive\":{\"url\":\"s3://b\"}}");
@@ -278,6 +292,41 @@ class BackupCommandsTest {
         503, PROBLEM, "{\"type\":\"urn:replog:problem:archive-unavailable\",\"afterGap\":2}");
     assertThat(replog("export", "--file", file.toString())).isEqualTo(1);
     assertThat(err.toString()).containsSubsequence("has a gap", "--from 2");
+  }
+
+  @Test
+  void anExportWaitsUntilTheNodeHasWhatTheMasterHasCommitted() throws IOException {
+    exported("a", null);
+    allIsCommitted();
+    allIsCommitted();
+    exported("b", null);
+    masterHasCommitted(2);
+    allIsCommitted();
+    node.answers(200, JSON, "{\"hash\":\"" + BEFORE_ALL + "\"}");
+    node.answers(200, NDJSON, lines());
+
+    assertThat(replog("export", "--file", file.toString())).as("%s", err).isZero();
+    assertThat(file).content().isEqualTo(lines());
+  }
+
+  @Test
+  void anInterruptedExportWithFromContinuesWithTheSameCommand() throws IOException {
+    List.of("a", "b", "c").forEach(message -> exported(message, null));
+    var second = new ByteArrayOutputStream();
+    new EntryJsonLine(log.get(1), log.get(0).hash()).write(second);
+    Files.writeString(file, second.toString(UTF_8) + "{\"seq");
+    for (String from : List.of("--from=1", "--from=4")) {
+      allIsCommitted();
+      assertThat(replog("export", from, "--file", file.toString())).isOne();
+    }
+    assertThat(err.toString()).contains("--from 1 does not fit", "--from 4 does not fit");
+
+    String third = lines().lines().toList().getLast() + "\n";
+    allIsCommitted();
+    node.answers(200, JSON, "{\"hash\":\"%s\"}".formatted(log.get(1).hash()));
+    node.answers(200, NDJSON, third);
+    assertThat(replog("export", "--from=2", "--file", file.toString())).as("%s", err).isZero();
+    assertThat(file).content().isEqualTo(second.toString(UTF_8) + third);
   }
 
   /** After a loss of the log, a scheduled export must not report that it has everything. */
@@ -415,27 +464,11 @@ class BackupCommandsTest {
   }
 
   @Test
-  void appendsEntryWithReusedKeyWithoutKey() throws IOException {
+  void aSecondImportAcceptsEntriesThatWereAppendedWithoutTheirKeys() throws IOException {
     exported("a", "k");
     exported("a", "k");
     exported("b", "k");
     Files.writeString(file, lines());
-    stubClusterLog("");
-    node.answers(400, PROBLEM, "{}"); // to the batch with keys
-    node.answers(201, JSON, "{\"sequence\":1}");
-    node.answers(201, JSON, "{\"sequence\":1}", REPLAYED);
-    node.answers(201, JSON, "{\"sequence\":2}");
-    node.answers(422, "application/problem+json", "{\"type\":\"urn:replog:problem:key-reused\"}");
-    node.answers(201, JSON, "{\"sequence\":3}");
-    allIsCommitted();
-    assertThat(replog("import", file.toString())).as(err.toString()).isZero();
-    assertThat(err.toString()).contains("2 entries were appended without their idempotency keys");
-    assertThat(appends().stream().map(append -> append.substring(0, 1)))
-        .containsExactly(" ", "k", "k", " ", "k", " ");
-    assertThat(err.toString()).contains("each key takes a request");
-    assertThat(appends().getLast()).contains("\"expectedSequence\":3");
-
-    // a second import accepts entries that were appended without their keys
     stubClusterLog(
         """
         {"sequence":1,"epoch":1,"timestamp":9,"message":"a","key":"k"}
@@ -444,18 +477,16 @@ class BackupCommandsTest {
         """);
     allIsCommitted();
     assertThat(replog("import", file.toString())).as(err.toString()).isZero();
-    assertThat(appends()).hasSize(6);
+    assertThat(err.toString()).contains("2 entries were appended without their idempotency keys");
+    assertThat(appends()).isEmpty();
   }
 
   @Test
   void importFailsIfClusterDeduplicatesContent() throws IOException {
-    exported("a", "k");
-    exported("a", "l");
+    exported("a", null);
+    exported("a", null);
     Files.writeString(file, lines());
-    stubClusterLog("");
-    node.answers(400, PROBLEM, "{}"); // to the batch with keys
-    node.answers(201, JSON, "{\"sequence\":1}");
-    node.answers(201, JSON, "{\"sequence\":1}", REPLAYED);
+    stubClusterLog(lines().lines().toList().getFirst() + "\n");
     node.answers(201, JSON, "{\"sequence\":1}", REPLAYED);
     assertThat(replog("import", file.toString())).isEqualTo(1);
     assertThat(err.toString())

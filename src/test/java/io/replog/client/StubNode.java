@@ -74,9 +74,7 @@ public final class StubNode implements AutoCloseable {
     return this;
   }
 
-  /**
-   * Prepares a response to all requests of one path, for clients that send requests in parallel.
-   */
+  /** Prepares a response to all requests of one path, or of one path with its query. */
   public StubNode answersTo(String path, int status, String type, String body) {
     answersByPath.put(path, new Answer(status, type, body, Map.of(), false, AT_ONCE));
     return this;
@@ -108,7 +106,8 @@ public final class StubNode implements AutoCloseable {
             exchange.getRequestMethod() + " " + exchange.getRequestURI(),
             Map.copyOf(exchange.getRequestHeaders()),
             new String(exchange.getRequestBody().readAllBytes(), UTF_8)));
-    Answer answer = answersByPath.get(exchange.getRequestURI().getPath());
+    URI target = exchange.getRequestURI();
+    Answer answer = answersByPath.getOrDefault("" + target, answersByPath.get(target.getPath()));
     if (answer == null) {
       answer = answers.poll();
     }

@@ -103,7 +103,7 @@ final class CompactedExport {
       }
       long endOfKept = sink.position();
       long last = view.told.committedSequence();
-      sink.write(Boundary.after(hash, next, last, origin).line());
+      sink.write(Boundary.after(hash, next, last, first, origin).line());
       try {
         log.run(next, last);
         return last;

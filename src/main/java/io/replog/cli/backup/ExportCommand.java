@@ -1,11 +1,6 @@
 package io.replog.cli.backup;
 
-import static java.nio.file.StandardOpenOption.CREATE_NEW;
-import static java.nio.file.StandardOpenOption.READ;
-import static java.nio.file.StandardOpenOption.WRITE;
-
 import io.replog.cli.access.ConnectionOptions;
-import io.replog.cli.access.KeyFiles;
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.cli.terminal.ExitCodes;
 import io.replog.cli.terminal.Failure;
@@ -22,27 +17,18 @@ import io.replog.client.ReplogClient;
 import io.replog.core.Entry;
 import io.replog.core.Hash;
 import io.replog.core.HashChain;
-import io.replog.storage.disk.DurableFiles;
 import io.replog.storage.disk.StorageException;
 import io.replog.storage.log.EntryJsonLine;
-import io.replog.trust.FileAccess;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
-import java.nio.channels.Channels;
 import java.nio.channels.FileChannel;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystemException;
-import java.nio.file.Files;
-import java.nio.file.LinkOption;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
-import java.util.Optional;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -55,13 +41,11 @@ import picocli.CommandLine.Option;
         "Writes all committed entries with their hashes to a file, one JSON document per line, and"
             + " verifies the hashes. If the file exists, verifies it and appends the missing"
             + " entries; if compaction has passed its end, writes a new file and keeps the old one."
-            + " With tokens, it needs the role operate.")
+            + " Fails unless the master confirms that the node is current. With tokens, it needs"
+            + " the role operate.")
 public final class ExportCommand extends ReplogCommand {
   private static final String STANDARD_OUTPUT = "-";
   private static final int BUFFER_BYTES = 1 << 16;
-
-  /** Beginning of every line that {@link EntryJsonLine#write} writes. */
-  private static final String LINE_PREFIX = "{\"sequence\":";
 
   @Option(
       names = "--from",
@@ -76,6 +60,13 @@ public final class ExportCommand extends ReplogCommand {
       paramLabel = "FILE|-",
       description = "The file to write. Default: the standard output.")
   private String output = STANDARD_OUTPUT;
+
+  @Option(
+      names = "--allow-stale",
+      description =
+          "Export what the node knows as committed, also if no master with a majority confirms it."
+              + " The export may then lack acknowledged entries.")
+  private boolean allowsStale;
 
   @Mixin private final ConnectionOptions node = new ConnectionOptions();
 
@@ -116,138 +107,42 @@ public final class ExportCommand extends ReplogCommand {
     }
   }
 
-  private void exportTo(ReplogClient client, Path file, PrintWriter err)
+  private void exportTo(ReplogClient client, Path path, PrintWriter err)
       throws ClientException, IOException {
-    boolean isNew = !Files.exists(file, LinkOption.NOFOLLOW_LINKS);
-    if (isNew) {
-      KeyFiles.refuseRedirection(file);
+    var file = new ExportFile(path);
+    if (file.prepare(err)) {
       requireRole(client);
-    } else if (!file.equals(Path.of("/dev/null"))) {
-      refuseSpecialFile(file);
-      checkExisting(file);
     }
+    err.println(file.edit((channel, existing) -> complete(client, path, channel, existing)));
+  }
+
+  /** Brings the file up to date. Returns the report for the user. */
+  private String complete(
+      ReplogClient client, Path file, FileChannel channel, ExportedLines existing)
+      throws ClientException, IOException {
+    // the export of a compacted log is of use only once it has the state of every stream
+    Entry before = existing.needsMore() ? null : existing.last();
+    if (existing.needsMore()) {
+      var _ = ExportRenewal.hasSameOrigin(client, file, existing);
+      err().printf("%s is incomplete, so the export begins anew%n", output);
+    } else if (before != null && existing.beginning() > 1) {
+      err().printf("%s begins with entry %d%n", output, existing.beginning());
+    }
+    channel.position(before == null ? 0 : existing.completeBytes());
+    long last;
     try {
-      err.println(continueFile(client, file, isNew, err));
+      last = export(client, before == null ? null : existing, 1, new ExportSink.ToFile(channel));
     } catch (Overtaken overtaken) {
-      var renewal = new ExportRenewal(client, file, overtaken.existing);
-      err.println(renewal.run(sink -> export(client, null, overtaken.restartAt, sink)));
+      if (!existing.lacksOnlyLineFeed()) {
+        channel.truncate(existing.completeBytes()); // an import would fail at the incomplete line
+      }
+      return new ExportRenewal(client, file, existing)
+          .run(sink -> export(client, null, overtaken.restartAt, sink));
     }
-  }
-
-  private String continueFile(ReplogClient client, Path file, boolean isNew, PrintWriter err)
-      throws ClientException, IOException {
-    StringBuilder result = new StringBuilder();
-    DurableFiles.edit(
-        file,
-        isNew ? Set.of(CREATE_NEW, READ, WRITE) : Set.of(READ, WRITE),
-        channel -> {
-          try {
-            result.append(complete(client, channel, err));
-          } catch (ClientException | IOException | RuntimeException e) {
-            if (isNew) {
-              deleteIfEmpty(file, e);
-            }
-            throw e;
-          }
-        },
-        DurableFiles.OWNER_ONLY);
-    return result.toString();
-  }
-
-  /** Appends the entries that the file lacks. Returns the report for the user. */
-  private String complete(ReplogClient client, FileChannel channel, PrintWriter err)
-      throws ClientException, IOException {
-    ExportedLines existing = verified(channel);
-    channel.position(existing.completeBytes());
-    Entry before = existing.last();
-    if (existing.firstSequence() > 1) {
-      err.printf("%s begins with entry %d%n", output, existing.firstSequence());
-    }
-    long last = export(client, before == null ? null : existing, 1, new ExportSink.ToFile(channel));
     channel.truncate(channel.position());
     return before != null && before.sequence() == last
         ? "%s already has all entries up to %d".formatted(output, last)
         : "Exported the log up to entry %d to %s".formatted(last, output);
-  }
-
-  /** Reads the file to its end, and fails unless an export can continue it. */
-  private ExportedLines verified(FileChannel channel) throws IOException {
-    ExportedLines existing = new ExportedLines(Channels.newInputStream(channel), output);
-    try {
-      while (existing.next() != null) {
-        // next() verifies the entry
-      }
-    } catch (CommandFailedException e) {
-      // The command does not cut the file by itself: the rest may have entries that no node has.
-      throw new CommandFailedException(
-          "%s%nExport to a new file%s"
-              .formatted(
-                  e.getMessage(),
-                  existing.last() == null || existing.isBeforeLog()
-                      ? ""
-                      : (". Or, if a power cut has interrupted an export, keep a copy of this file,"
-                             + " whose later lines may have entries that no node has. Then truncate"
-                             + " this file to its first %d bytes, which are intact, and repeat the"
-                             + " command")
-                          .formatted(existing.completeBytes())));
-    }
-    if (existing.isBeforeLog()) {
-      throw new CommandFailedException(
-          output + " ends within its kept entries, and cannot be continued; export to a new file");
-    }
-    if (existing.last() == null && !isPartOfLine(existing.incompleteLine())) {
-      throw new CommandFailedException(
-          output + " exists and is not an export of replog; export to a new file");
-    }
-    return existing;
-  }
-
-  /** An empty file would look like the export of an empty log. */
-  private static void deleteIfEmpty(Path file, Exception failure) {
-    try {
-      if (Files.size(file) == 0) {
-        DurableFiles.delete(file);
-      }
-    } catch (IOException notDeleted) {
-      failure.addSuppressed(notDeleted);
-    }
-  }
-
-  /** An export first reads its file, and would wait for ever at a pipe or a terminal. */
-  private void refuseSpecialFile(Path file) throws IOException {
-    if (Files.readAttributes(file, BasicFileAttributes.class).isOther()) {
-      throw new CommandFailedException(
-          output
-              + " is a pipe or a device, but --file needs a file that it can read again. Leave out"
-              + " --file to export to the standard output");
-    }
-  }
-
-  /**
-   * Checks an existing file before it is opened. The JDK cannot tell the owner of an open file, so
-   * another user must not be able to replace the file between the check and the opening.
-   */
-  private void checkExisting(Path file) throws IOException {
-    Optional<Path> replaceable = FileAccess.replaceableAt(file);
-    if (replaceable.isPresent()) {
-      throw new CommandFailedException(
-          ("another user could read or change the export in %s, because that user owns %s or may"
-                  + " write to it. Choose a new file, or a directory of your own")
-              .formatted(output, replaceable.get()));
-    }
-    if (FileAccess.isReadableByEverybody(file)) {
-      err()
-          .println(
-              "Warning: every user of this machine can read %1$s; run chmod 600 %1$s"
-                  .formatted(output));
-    }
-  }
-
-  /** Returns whether the file may be an export that was interrupted in its first line. */
-  private static boolean isPartOfLine(byte[] rest) {
-    byte[] prefix = LINE_PREFIX.getBytes(StandardCharsets.UTF_8);
-    int length = Math.min(rest.length, prefix.length);
-    return Arrays.equals(rest, 0, length, prefix, 0, length);
   }
 
   /**
@@ -260,10 +155,32 @@ public final class ExportCommand extends ReplogCommand {
   private long export(
       ReplogClient client, @Nullable ExportedLines existing, long earliest, ExportSink sink)
       throws ClientException, IOException {
-    Entry last = existing == null ? null : existing.last();
     ClusterView view = client.cluster();
+    if (view.clusterId() == null && Freshness.committed(view) == 0) {
+      throw new CommandFailedException(
+          view.node() + " has not joined a cluster and has no log; export from another node");
+    }
+    Freshness freshness = allowsStale ? new Freshness(0, view) : Freshness.confirm(client, view);
+    long last = exportLog(client, freshness.view(), existing, earliest, sink);
+    freshness.require(last);
+    return last;
+  }
+
+  private long exportLog(
+      ReplogClient client,
+      ClusterView view,
+      @Nullable ExportedLines existing,
+      long earliest,
+      ExportSink sink)
+      throws ClientException, IOException {
+    Entry last = existing == null ? null : existing.last();
+    long wanted = last != null ? last.sequence() + 1 : Objects.requireNonNullElse(from, earliest);
+    if (existing != null && from != null && (from < existing.beginning() || from > wanted)) {
+      throw new CommandFailedException(
+          "%s has the entries from %d to %d, so --from %d does not fit; export to a new file"
+              .formatted(output, existing.beginning(), wanted - 1, from));
+    }
     try {
-      long wanted = last != null ? last.sequence() + 1 : Objects.requireNonNullElse(from, earliest);
       CompactionStatus status = view.compaction();
       CompactedExport compacted;
       try {
@@ -281,16 +198,18 @@ public final class ExportCommand extends ReplogCommand {
       }
       if (compacted == null || wanted >= compacted.wholeFrom()) {
         long first = last != null || from != null ? wanted : start(client, view);
-        long end = Objects.requireNonNullElse(view.committedSequence(), 0L);
-        return export(client, view, first, end, last, sink);
+        return export(client, view, first, Freshness.committed(view), last, sink);
       }
       if (existing != null) {
-        if (from != null) {
+        if (from != null && from != existing.beginning()) {
           throw new CommandFailedException(
               "%s ends with entry %d, and compaction has passed that entry; leave out --from to export the log anew"
                   .formatted(output, wanted - 1));
         }
-        throw new Overtaken(existing, Math.min(existing.firstSequence(), compacted.start()));
+        throw new Overtaken(Math.min(existing.firstSequence(), compacted.start()));
+      }
+      if (wanted < compacted.start()) {
+        requireArchive(view, compacted.start());
       }
       return compacted.run(
           wanted,
@@ -321,9 +240,9 @@ public final class ExportCommand extends ReplogCommand {
   /** Returns the first sequence that the node serves, from its disk or from the archive. */
   private long start(ReplogClient client, ClusterView view) throws ClientException {
     long first = Objects.requireNonNullElse(view.firstSequence(), 1L);
-    // a node without the setting reports its cluster's archive with an empty URL
-    boolean readsArchive = view.archive() != null && !view.archive().url().isEmpty();
+    boolean readsArchive = view.archive() != null;
     if (first > 1 && readsArchive) {
+      requireArchive(view, first);
       try {
         client.log().showEntries().read(new Read(1, 1L, "local"), _ -> {});
         return 1;
@@ -347,6 +266,16 @@ public final class ExportCommand extends ReplogCommand {
     return first;
   }
 
+  /** Fails if the cluster has an archive, and the node lacks its URL. */
+  private static void requireArchive(ClusterView view, long firstOnDisk) {
+    if (view.archive() != null && view.archive().url().isEmpty()) {
+      throw new CommandFailedException(
+          ("%s lacks the URL of its cluster's archive, which may have the entries before %d. Set"
+                  + " replog.archive.url there, or export without them with --from %2$d")
+              .formatted(view.node(), firstOnDisk));
+    }
+  }
+
   private long export(
       ReplogClient client,
       ClusterView view,
@@ -355,11 +284,6 @@ public final class ExportCommand extends ReplogCommand {
       @Nullable Entry last,
       ExportSink sink)
       throws ClientException, IOException {
-    if (last != null && from != null && from != first) {
-      throw new CommandFailedException(
-          "%s ends with entry %d, so the export continues with entry %d, not with --from %d"
-              .formatted(output, last.sequence(), first, from));
-    }
     if (last != null && last.sequence() > end) {
       throw new CommandFailedException(
           "%s ends with entry %d, but the node has committed only %d: the node is behind, or has a different log"
@@ -368,11 +292,8 @@ public final class ExportCommand extends ReplogCommand {
     if (first > end) {
       if (last != null) {
         checkSameLog(client, last);
-      } else if (view.clusterId() == null) {
-        throw new CommandFailedException(
-            view.node() + " has not joined a cluster and has no log; export from another node");
       }
-      return first - 1;
+      return end;
     }
     Hash before = hashAt(client, first - 1);
     if (last != null && !before.equals(last.hash())) {
@@ -442,13 +363,10 @@ public final class ExportCommand extends ReplogCommand {
 
   /** Ends the attempt to continue a file whose end compaction has passed. The file is unchanged. */
   private static final class Overtaken extends RuntimeException {
-    private final transient ExportedLines existing;
-
     /** The new export leaves out only such archived entries as the old one has left out. */
     private final long restartAt;
 
-    Overtaken(ExportedLines existing, long restartAt) {
-      this.existing = existing;
+    Overtaken(long restartAt) {
       this.restartAt = restartAt;
     }
   }

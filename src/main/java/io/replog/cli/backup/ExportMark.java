@@ -42,14 +42,17 @@ sealed interface ExportMark {
    *
    * @param logFrom the sequence of the next line
    * @param completeAt a file that ends before this entry may lack the state of a stream
+   * @param from the export has left out the entries before this one; 0 if the line does not say
    * @param origin the hash before entry 1, which names the cluster; null if the line has none
    */
-  record Boundary(long logFrom, long completeAt, @Nullable Hash origin, Hash hash)
+  record Boundary(long logFrom, long completeAt, long from, @Nullable Hash origin, Hash hash)
       implements ExportMark {
-    static Boundary after(Hash lastKept, long logFrom, long completeAt, @Nullable Hash origin) {
+    static Boundary after(
+        Hash lastKept, long logFrom, long completeAt, long from, @Nullable Hash origin) {
       return new Boundary(
           logFrom,
           completeAt,
+          from,
           origin,
           new HashChain().next(lastKept, logFrom, completeAt, 0, null, new byte[0]));
     }
@@ -60,6 +63,8 @@ sealed interface ExportMark {
               + logFrom
               + ",\"completeAt\":"
               + completeAt
+              + ",\"from\":"
+              + from
               + (origin == null ? "" : ",\"origin\":\"" + origin + "\"")
               + ",\"hash\":\""
               + hash
@@ -91,6 +96,7 @@ sealed interface ExportMark {
               : new Boundary(
                   number(members, "logFrom"),
                   number(members, "completeAt"),
+                  members.containsKey("from") ? number(members, "from") : 0,
                   members.containsKey("origin") ? Hash.parse(members.get("origin")) : null,
                   Hash.parse(members.getOrDefault("hash", ""))));
     } catch (JacksonException | IllegalArgumentException noMark) {

@@ -43,12 +43,13 @@ record ExportRenewal(ReplogClient client, Path file, ExportedLines existing) {
 
   /** Returns the report for the user. */
   String run(Export export) throws ClientException, IOException {
-    boolean isSameLog = hasSameOrigin();
+    boolean isSameLog = hasSameOrigin(client, file, existing);
     isSameLog |= hasHashOf(last());
     isSameLog |= hasHashOf(existing.lastMessage());
     requireLaterMessages();
     Path old = file.toRealPath();
-    Path draft = old.resolveSibling("." + old.getFileName() + "." + UUID.randomUUID());
+    var drafts = new ExportDrafts(old);
+    Path draft = drafts.newDraft();
     long[] end = {0};
     Path aside;
     try {
@@ -56,13 +57,14 @@ record ExportRenewal(ReplogClient client, Path file, ExportedLines existing) {
           draft,
           Set.of(CREATE_NEW, READ, WRITE),
           channel -> {
+            var _ = channel.lock();
             end[0] = export.writeTo(new ExportSink.ToFile(channel));
             check(channel, end[0]);
           },
           DurableFiles.OWNER_ONLY);
       requireLaterMessages(); // a trim may have overtaken the export
       aside = unusedName(old);
-      DurableFiles.rename(old, aside);
+      drafts.install(draft, aside);
     } catch (ClientException | IOException | RuntimeException e) {
       try {
         DurableFiles.delete(draft);
@@ -71,7 +73,6 @@ record ExportRenewal(ReplogClient client, Path file, ExportedLines existing) {
       }
       throw e;
     }
-    DurableFiles.rename(draft, old);
     return ("Compaction has passed entry %d, with which %s ended. Moved that file to %s%n"
             + "%sExported the whole log up to entry %d to %2$s")
         .formatted(last().sequence(), file, aside, isSameLog ? "" : UNCHECKED, end[0]);
@@ -87,7 +88,8 @@ record ExportRenewal(ReplogClient client, Path file, ExportedLines existing) {
   }
 
   /** Returns false if the file does not name its cluster, and fails if it names another one. */
-  private boolean hasSameOrigin() throws ClientException {
+  static boolean hasSameOrigin(ReplogClient client, Path file, ExportedLines existing)
+      throws ClientException {
     Hash origin = existing.origin();
     if (origin != null && !origin.equals(originOf(client.cluster()))) {
       throw new CommandFailedException(file + " is the export of another cluster's log");

@@ -108,6 +108,16 @@ final class ExportedLines {
     return incompleteLine.clone();
   }
 
+  /** Returns whether the {@link #incompleteLine} is a whole entry. */
+  boolean lacksOnlyLineFeed() {
+    try {
+      var _ = EntryJsonLine.parse(incompleteLine);
+      return true;
+    } catch (IOException partOfLine) {
+      return false;
+    }
+  }
+
   /**
    * Returns the entry after the last line feed, null if there are no more bytes. The next call
    * returns null.
@@ -190,7 +200,8 @@ final class ExportedLines {
         if (!isCompacted
             || boundary != null
             || !read.equals(
-                Boundary.after(lastHash(), read.logFrom(), read.completeAt(), read.origin()))) {
+                Boundary.after(
+                    lastHash(), read.logFrom(), read.completeAt(), read.from(), read.origin()))) {
           throw invalid("the hash does not match this line and the kept entries before it");
         }
         boundary = read;
@@ -237,6 +248,11 @@ final class ExportedLines {
   /** Returns the sequence of the first entry, 0 if none was read. */
   long firstSequence() {
     return firstSequence;
+  }
+
+  /** Returns the sequence from which the file has all entries. That entry may lie in a hole. */
+  long beginning() {
+    return boundary == null || boundary.from() == 0 ? firstSequence : boundary.from();
   }
 
   /** Returns the last entry that was read, null if none was. */

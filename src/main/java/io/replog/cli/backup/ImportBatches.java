@@ -42,9 +42,6 @@ final class ImportBatches {
   private long lastSequence;
   private long withoutKey;
 
-  /** False once the cluster has refused a batch with keys, as it does if it compares contents. */
-  private boolean mayBatchKeys = true;
-
   private interface Request {
     Appended send() throws ClientException;
   }
@@ -80,7 +77,7 @@ final class ImportBatches {
     try {
       while (!messages.isEmpty()) {
         try {
-          sendNext();
+          sendBatch();
         } catch (ClientException e) {
           recover(e);
         }
@@ -132,38 +129,21 @@ final class ImportBatches {
     }
   }
 
-  /** Sends the whole batch, or its first part if each key needs a request of its own. */
-  private void sendNext() throws ClientException {
-    String firstKey = keys.getFirst();
-    if (isOfStreams) {
-      var _ = send(() -> client.importStreamEntries(appendOf(messages.size())));
-      advance(messages.size());
-    } else if (mayBatchKeys) {
-      sendMessages(messages.size());
-    } else if (firstKey == null) {
-      sendMessages((int) keys.stream().takeWhile(Objects::isNull).count());
-    } else if (send(() -> client.append(appendOf(1).withKey(firstKey))).firstSequence()
-        == lastSequence + 1) {
-      advance(1);
-    } else {
-      dropKey(0);
-      sendMessages(1); // alone, because a batch would hide that the master knows its content
-    }
-  }
-
-  private void sendMessages(int count) throws ClientException {
-    Appended result = send(() -> client.importMessages(appendOf(count), keys.subList(0, count)));
-    if (result.firstSequence() != lastSequence + 1) {
+  private void sendBatch() throws ClientException {
+    var append = new Append(messages, "1", false, null, null, lastSequence + 1);
+    Appended result =
+        send(
+            () ->
+                isOfStreams
+                    ? client.importStreamEntries(append)
+                    : client.importMessages(append, keys));
+    if (!isOfStreams && result.firstSequence() != lastSequence + 1) {
       throw new CommandFailedException(
           ("entry %d has the same content as entry %d, so the cluster treats it as a retry;"
                   + " import into a cluster with deduplication=key")
               .formatted(lastSequence + 1, result.firstSequence()));
     }
-    advance(count);
-  }
-
-  private Append appendOf(int count) {
-    return new Append(messages.subList(0, count), "1", false, null, null, lastSequence + 1);
+    advance(messages.size());
   }
 
   /** Changes the batch so that the cluster can take it, or throws. */
@@ -174,7 +154,6 @@ final class ImportBatches {
       throw failure;
     }
     Problem problem = refused.problem();
-    boolean hasKeys = !isOfStreams && keys.stream().anyMatch(Objects::nonNull);
     if (problem.status() == 412) {
       skipStored(problem);
     } else if (problem.name().equals("key-reused")) {
@@ -188,11 +167,6 @@ final class ImportBatches {
         throw failure;
       }
       IntStream.of(reused).forEach(this::dropKey);
-    } else if (problem.status() == 400 && hasKeys && mayBatchKeys) {
-      mayBatchKeys = false;
-      err.println(
-          "Warning: the cluster refuses a batch with keys, so each key takes a request. Batches"
-              + " need deduplication=key, and nodes of 0.12.0 or later");
     } else {
       throw failure;
     }

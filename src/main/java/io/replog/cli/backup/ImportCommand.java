@@ -72,7 +72,7 @@ public final class ImportCommand extends ReplogCommand {
       long last = load(client, source, progress);
       if (source.needsMore()) {
         throw new CommandFailedException(
-            "imported up to entry %d, but %s is incomplete, so streams may be missing. Repeat the export, and then the import"
+            "imported up to entry %d, but %s is incomplete, so streams may be missing. Repeat the export, and import it into an empty cluster"
                 .formatted(last, name()));
       }
       for (String stream : source.cutStreams()) {

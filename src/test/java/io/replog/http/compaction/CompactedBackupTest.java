@@ -1,6 +1,8 @@
 package io.replog.http.compaction;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
@@ -41,6 +43,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.net.URI;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -112,6 +115,7 @@ class CompactedBackupTest {
     load(1);
     compact(false);
     String before = Files.readString(file);
+    Files.writeString(file, before + "{\"sequence\":"); // of an interrupted export
     assertThat(export(0)).contains("Compaction has passed", "backup.ndjson.until-");
     assertImportIsEqual();
     try (var files = Files.list(directory)) {
@@ -120,6 +124,74 @@ class CompactedBackupTest {
           .satisfies(aside -> assertThat(aside).content().isEqualTo(before));
     }
     assertThat(export(0)).doesNotContain("Compaction has passed");
+  }
+
+  @Test
+  void anExportCompletesAFileThatEndsAnywhere() throws IOException {
+    export(0);
+    String whole = Files.readString(file);
+    int boundary = whole.indexOf("{\"logFrom");
+    int log = whole.indexOf('\n', boundary) + 1;
+    int end = whole.length();
+    for (int length :
+        List.of(0, 1, 5, 13, 14, 20, boundary, log - 1, log, log + 9, end - 9, end - 1, end)) {
+      Files.writeString(file, whole.substring(0, length));
+      export(0);
+      assertThat(file).as("after %d bytes", length).content().isEqualTo(whole);
+    }
+    replog(0, source, "export", "--from=1", "--file=" + file);
+
+    Files.writeString(file, whole.substring(0, end - 9));
+    load(1);
+    compact(false);
+    assertThat(export(0)).contains("begins anew");
+    assertThat(directory.toFile().list()).containsExactly("backup.ndjson");
+  }
+
+  @Test
+  void aWholeExportWithoutItsLastLineFeedIsNotOverwritten() throws IOException {
+    export(0);
+    String whole = Files.readString(file);
+    long last = source.node.log().lastSequence();
+    Files.writeString(file, whole.stripTrailing());
+    load(1);
+    compact(false);
+
+    export(0);
+    assertThat(directory.resolve("backup.ndjson.until-" + last)).content().isEqualTo(whole);
+  }
+
+  @Test
+  void anExportRemovesOnlyTheDraftsOfCommandsThatHaveEnded() throws IOException {
+    export(0);
+    Path running = directory.resolve(".backup.ndjson." + UUID.randomUUID());
+    Path foreign = Files.createFile(directory.resolve(".backup.ndjson.swp"));
+    Files.createFile(directory.resolve(".backup.ndjson." + UUID.randomUUID()));
+    Files.createFile(directory.resolve(".backup.ndjson.checked"));
+    try (var draft = FileChannel.open(running, CREATE, WRITE);
+        var _ = draft.lock()) {
+      export(0);
+    }
+    try (var files = Files.list(directory)) {
+      assertThat(files).containsExactlyInAnyOrder(file, running, foreign);
+    }
+
+    try (var other = FileChannel.open(file, WRITE);
+        var _ = other.lock()) {
+      assertThat(export(1)).contains("another export is writing");
+    }
+    export(0);
+    assertThat(running).doesNotExist();
+  }
+
+  @Test
+  void anExportCompletesARenewalThatHasMovedTheOldFileAside() throws IOException {
+    export(0);
+    Files.move(file, directory.resolve(".backup.ndjson.checked"));
+    Path link = Files.createSymbolicLink(directory.resolve("link"), file.getFileName());
+
+    assertThat(replog(0, source, "export", "--file=" + link)).contains("already has all entries");
+    assertThat(directory.toFile().list()).containsExactlyInAnyOrder("backup.ndjson", "link");
   }
 
   @Test
@@ -134,6 +206,9 @@ class CompactedBackupTest {
 
     assertThat(export(1)).contains("another cluster");
     assertThat(file).content().isEqualTo(foreign);
+
+    Files.writeString(file, foreign.substring(0, foreign.length() - 9));
+    assertThat(export(1)).as("if it is incomplete").contains("another cluster");
   }
 
   @Test
@@ -184,7 +259,7 @@ class CompactedBackupTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"/hash/", "/messages"})
+  @ValueSource(strings = {"/hash/", "/messages?from"})
   void anExportFollowsAStepThatOvertakesItsReadOfTheLog(String route) throws Exception {
     assertThat(exportWithStepBefore(route, 1, "-")).contains("overtaken", "--file");
     exportWithStepBefore(route, 0, file.toString());
@@ -248,8 +323,6 @@ class CompactedBackupTest {
       other.remove(at);
       assertImportFails(other, at == other.size() ? "incomplete" : "line " + (at + 1));
     }
-    Files.write(file, lines.subList(0, boundary));
-    assertThat(export(1)).contains("cannot be continued");
     assertImportFails(lines.subList(0, boundary), "incomplete");
   }
 
@@ -390,7 +463,7 @@ class CompactedBackupTest {
     proxy.createContext(
         "/",
         exchange -> {
-          if (exchange.getRequestURI().getPath().startsWith(route) && catalog.equals(before)) {
+          if (exchange.getRequestURI().toString().startsWith(route) && catalog.equals(before)) {
             load(2);
             compact(false);
           }

@@ -67,7 +67,7 @@ class BackupIT {
   }
 
   @Test
-  void anImportKeepsTheKeysIfTheMasterComparesContents() throws IOException {
+  void anImportOfKeysIsRefusedIfTheMasterComparesContents() throws IOException {
     TestCluster from = TestCluster.with(processes).secondaries(0).make().start();
     from.api().append(Append.of("a").key("k"));
     from.api().append(Append.batch(List.of("b", "c")));
@@ -81,16 +81,8 @@ class BackupIT {
             .make()
             .start();
 
-    Processes.Finished imported = load(to, file);
-
-    assertThat(imported.exitCode()).as(imported.err()).isZero();
-    assertThat(imported.err()).contains("each key takes a request");
-    assertSameMessages(from, to);
-
-    from.api().append(Append.of("a").key("m"));
-    from.api().append(Append.of("e"));
-    assertThat(export(from, file).exitCode()).isZero();
-    assertFails(load(to, file), "entry 5 has the same content as entry 1");
+    assertFails(load(to, file), "needs deduplication=key");
+    assertThat(to.api().messages()).isEmpty();
   }
 
   private static void assertFails(Processes.Finished command, String why) {

@@ -117,14 +117,15 @@ class DocsTest {
   /** Leaves out the READMEs, whose links lead to the pages of their own commit. */
   private static String releasedLinesThatNameAPage() throws IOException, InterruptedException {
     byte[] lines = grepPreviousVersion("\\.md", "src/main", "helm", "client", "docs", ":!*.md");
-    return new String(lines, UTF_8).replace("\\\"", "\"");
+    // the formatter may split a long string literal inside a title
+    return new String(lines, UTF_8).replaceAll("\"\n *\\+ \"", "").replace("\\\"", "\"");
   }
 
   private static byte[] grepPreviousVersion(String pattern, String... paths)
       throws IOException, InterruptedException {
     String release = Files.readAllLines(Path.of("src/build/releases")).getLast();
     String commit = release.substring(release.indexOf(' ') + 1);
-    List<String> command = new ArrayList<>(List.of("git", "grep", "-hI", pattern, commit, "--"));
+    List<String> command = new ArrayList<>(List.of("git", "grep", "-hIA1", pattern, commit, "--"));
     command.addAll(List.of(paths));
     Process git =
         new ProcessBuilder(command).redirectError(ProcessBuilder.Redirect.DISCARD).start();

@@ -58,9 +58,6 @@ class DashboardStreamsIT {
             .secondaries(1)
             .faults()
             .setting("REPLOG_HEARTBEAT", "100ms")
-            .setting(
-                "REPLOG_MESSAGES_SHOW",
-                "entries") // a node that still has the setting of 0.11.0 starts
             .setting("REPLOG_COMPACTION_ENABLED", "false") // or no stream would hold retention
             .setting("REPLOG_SEGMENT_SIZE", "1MiB")
             .setting("REPLOG_RETENTION_BYTES", "1MiB")

@@ -102,7 +102,7 @@ public final class Links<E extends Exception> {
   public record ForkPoint(Tail tail, StreamBody partial, long bytesWithNext) {}
 
   /** An append without its body, which may be large. */
-  private record Header(long bytes, List<Long> links) {}
+  record Header(long bytes, List<Long> links) {}
 
   private record Loaded(Append append, StreamBody body) {
     /** Returns the offset before this append. The append before it may be gone. */
@@ -124,6 +124,9 @@ public final class Links<E extends Exception> {
   private final Lookup<E> log;
   private final Map<Long, Header> headers = new HashMap<>();
 
+  /** Null unless this read shares headers with others. */
+  private @Nullable LongAppends longAppends;
+
   /** The number of the append that was looked up last. */
   private long lastTried;
 
@@ -144,7 +147,19 @@ public final class Links<E extends Exception> {
   public static <E extends Exception> Page page(
       StreamRow row, Offset from, int maxAppends, long maxBytes, Lookup<E> log)
       throws UnreadableStreamException, E {
+    return page(row, from, maxAppends, maxBytes, log, null);
+  }
+
+  static <E extends Exception> Page page(
+      StreamRow row,
+      Offset from,
+      int maxAppends,
+      long maxBytes,
+      Lookup<E> log,
+      @Nullable LongAppends longAppends)
+      throws UnreadableStreamException, E {
     Links<E> links = new Links<>(row, log);
+    links.longAppends = longAppends;
     try {
       return links.page(links.after(from), maxAppends, maxBytes);
     } catch (UnreadableStreamException e) {
@@ -323,10 +338,8 @@ public final class Links<E extends Exception> {
       throws UnreadableStreamException, E {
     long before = first.append().end().n() - 1;
     long limit = maxBytes + first.append().bytes() - first.body().length();
-    long count = nearAppends(before, Math.min(maxAppends, row.end().n() - before));
-    while (count > 1 && bytesUpTo(before + count) > limit) {
-      count /= 2;
-    }
+    long most = nearAppends(before, Math.min(maxAppends, row.end().n() - before));
+    long count = halvedToFit(before, most, limit, maxBytes / Math.max(1, first.body().length()));
     List<byte[]> appends = new ArrayList<>(List.of(first.body().data()));
     List<Offset> ends = new ArrayList<>(List.of(first.append().end()));
     BooleanSupplier deadline = log.deadline();
@@ -352,6 +365,28 @@ public final class Links<E extends Exception> {
     long firstSequence = find(before + 1) - first.append().parts();
     return new Page(
         appends, first.start(), ends.getLast(), bytes, ends, firstSequence, find(reached));
+  }
+
+  /**
+   * Halves a number of appends until they end within a limit of bytes, or one is left. The search
+   * begins near the likely result, because each try reads further appends.
+   */
+  private long halvedToFit(long before, long count, long limit, long likely)
+      throws UnreadableStreamException, E {
+    int halvings = 0;
+    while ((count >> halvings) / 2 > Math.max(1, likely)) {
+      halvings++;
+    }
+    int guess = halvings;
+    while (count >> halvings > 1 && bytesUpTo(before + (count >> halvings)) > limit) {
+      halvings++;
+    }
+    while (halvings <= guess
+        && halvings > 0
+        && bytesUpTo(before + (count >> (halvings - 1))) <= limit) {
+      halvings--;
+    }
+    return count >> halvings;
   }
 
   /**
@@ -485,11 +520,18 @@ public final class Links<E extends Exception> {
 
   private Header header(long sequence, long n) throws UnreadableStreamException, E {
     Header header = headers.get(n);
-    if (header == null) {
+    if (header != null) {
+      return header;
+    }
+    header = longAppends == null ? null : longAppends.find(n, sequence);
+    if (header == null || n <= floor.n() || floor.hides(n, header.bytes())) {
       Append append = append(sequence, n);
       header = new Header(append.bytes(), append.links());
-      headers.put(n, header);
+      if (longAppends != null && append.text().remaining() >= LongAppends.MIN_BYTES) {
+        longAppends.add(n, sequence, header);
+      }
     }
+    headers.put(n, header);
     return header;
   }
 

@@ -50,10 +50,16 @@ public final class ReadCache {
     /** Reads the page from the log, past the cache. */
     public <E extends Exception> Links.Page readFrom(Links.Lookup<E> log)
         throws UnreadableStreamException, E {
+      return readFrom(log, null);
+    }
+
+    private <E extends Exception> Links.Page readFrom(
+        Links.Lookup<E> log, @Nullable LongAppends longAppends)
+        throws UnreadableStreamException, E {
       Offset at = checked();
       return at == null
           ? Links.lastPage(row, row.end().n() - before(), maxAppends, maxBytes, log)
-          : Links.page(row, at, maxAppends, maxBytes, log);
+          : Links.page(row, at, maxAppends, maxBytes, log, longAppends);
     }
 
     /** Returns the offset whose sum must match the stream, or null. */
@@ -73,6 +79,7 @@ public final class ReadCache {
   private final TreeMap<Place, CachedRun> runs = new TreeMap<>();
 
   private final LinkedHashSet<CachedRun> byLastRead = new LinkedHashSet<>();
+  private LongAppends longAppends = new LongAppends();
   private long bytes;
   private long hits;
   private long misses;
@@ -121,15 +128,17 @@ public final class ReadCache {
   public <E extends Exception> Page read(Request request, Links.Lookup<E> log)
       throws UnreadableStreamException, E {
     int resetsBefore;
+    LongAppends known;
     synchronized (this) {
       Page cached = find(request, Integer.MAX_VALUE);
       if (cached != null) {
         return cached;
       }
       resetsBefore = resets;
+      known = longAppends;
     }
     long logStart = firstSequence.getAsLong();
-    Links.Page read = request.readFrom(log);
+    Links.Page read = request.readFrom(log, known);
     Page page = Page.joined(read, request.row().isJson(), log.usesArchive());
     synchronized (this) {
       if (resets == resetsBefore && !page.isEmpty()) {
@@ -166,6 +175,7 @@ public final class ReadCache {
   public synchronized void reset() {
     runs.clear();
     byLastRead.clear();
+    longAppends = new LongAppends();
     bytes = 0;
     resets++;
   }

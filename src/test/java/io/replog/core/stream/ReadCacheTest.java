@@ -43,6 +43,30 @@ class ReadCacheTest {
   }
 
   @Test
+  void aReplayOfLongAppendsReadsEachAboutTwice() throws UnreadableStreamException {
+    cache = new ReadCache(() -> 0, () -> log.firstSequence);
+    StreamRow row = create("s", TEXT, null);
+    for (int i = 0; i < 200; i++) {
+      row = append(row, i + "x".repeat(20_000));
+    }
+    int[] lookups = {0};
+    Links.Lookup<RuntimeException> counted =
+        sequence -> {
+          lookups[0]++;
+          return log.payloadAt(sequence);
+        };
+
+    for (Offset from = Offset.BEGINNING; !from.equals(row.end()); ) {
+      Request request = new Request(row, from, 0, 4000, 45_000);
+      Page page = cache.read(request, counted);
+      assertThat(page.next()).isEqualTo(request.readFrom(log).next());
+      from = page.next();
+    }
+
+    assertThat(lookups[0]).isBetween(200, 450);
+  }
+
+  @Test
   void theCacheShrinksWithItsLimit() {
     long[] limit = {1 << 20};
     cache = new ReadCache(() -> limit[0], () -> log.firstSequence);

@@ -2,8 +2,10 @@ package io.replog.node;
 
 import io.replog.archive.Archive;
 import io.replog.archive.ArchiveNote;
+import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
+import io.replog.core.stream.StreamRow;
 import io.replog.evidence.Equivocation;
 import io.replog.history.ReadExecutor;
 import io.replog.history.WholeLog;
@@ -283,6 +285,9 @@ abstract sealed class LocalNode implements Node permits MasterNode, SecondaryNod
       Executor via,
       Runnable onTaken,
       ReadExecutor readers);
+
+  /** Answers {@link StreamApi#onOffsetRead}. */
+  void onOffsetRead(StreamRow row, Offset offset) {}
 
   /** Answers {@link StreamApi#renew}. */
   void renew(String name) {}

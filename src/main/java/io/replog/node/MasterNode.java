@@ -8,8 +8,10 @@ import io.replog.core.Hash;
 import io.replog.core.NodeRole;
 import io.replog.core.Refusal;
 import io.replog.core.Seat;
+import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
+import io.replog.core.stream.StreamRow;
 import io.replog.evidence.Attestation;
 import io.replog.evidence.Signed;
 import io.replog.history.ReadExecutor;
@@ -562,6 +564,13 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
         mayWait ? ((Consumer<List<StreamOutcome>>) _ -> onTaken.run()).andThen(onResult) : onResult;
     return new SharedWrites(requests, phases::phase, writes, readers, answer)
         .start(via, mayWait ? () -> {} : onTaken);
+  }
+
+  @Override
+  void onOffsetRead(StreamRow row, Offset offset) {
+    if (phases.phase() instanceof ActiveMaster active) {
+      active.onOffsetRead(row, offset);
+    }
   }
 
   @Override

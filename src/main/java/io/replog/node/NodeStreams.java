@@ -1,5 +1,6 @@
 package io.replog.node;
 
+import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRow;
@@ -80,6 +81,11 @@ record NodeStreams(LocalNode node) implements StreamApi {
   @Override
   public Cancellable onChange(Listener listener) {
     return applier().subscribe(listener);
+  }
+
+  @Override
+  public void onOffsetRead(StreamRow row, Offset offset) {
+    node.onOffsetRead(row, offset);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.replog.node.api;
 
+import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRow;
@@ -85,6 +86,12 @@ public interface StreamApi {
    * the active master does this; other nodes ignore the call.
    */
   void renew(String name);
+
+  /**
+   * Tells the active master of an offset that it has read from a stream's committed entries. The
+   * next position at that offset then needs no read of the log. On the node's thread only.
+   */
+  default void onOffsetRead(StreamRow row, Offset offset) {}
 
   /**
    * Makes a standby copy the log every few milliseconds, until all handles are closed. Other nodes

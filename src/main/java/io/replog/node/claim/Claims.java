@@ -37,7 +37,7 @@ public final class Claims {
   /** How long a page that is ready waits for the further ones, which may lie in the archive. */
   private static final Duration WAIT_FOR_MORE_PAGES = Duration.ofMillis(100);
 
-  private record ReservedPage(Lease lease, CompletableFuture<Claim.Extent> extent) {}
+  private record ReservedPage(Lease lease, StreamRow row, CompletableFuture<Claim.Extent> extent) {}
 
   private final Node node;
   private final NodeLoop loop;
@@ -251,7 +251,7 @@ public final class Claims {
   private ReservedPage reserve(Pool pool, Ticket ticket, StreamRow row, Claim.Pages pages) {
     Lease lease = leases.reserve(pool.reader, row);
     var extent = pages.read(row.forReads(), row.position(pool.reader), lease.isIsolated());
-    ticket.reserved.add(new ReservedPage(lease, extent));
+    ticket.reserved.add(new ReservedPage(lease, row, extent));
     return ticket.reserved.getLast();
   }
 
@@ -319,9 +319,11 @@ public final class Claims {
       if (page.extent().state() != Future.State.SUCCESS) {
         unread.addFirst(lease);
       } else if (leases.isHeld(lease)) {
-        LeaseId id =
-            leases.start(
-                lease, node.cluster().epoch(), page.extent().resultNow(), ticket.claim.lease());
+        Claim.Extent extent = page.extent().resultNow();
+        if (extent.next() != null && !extent.isGone()) {
+          node.streams().onOffsetRead(page.row(), extent.next());
+        }
+        LeaseId id = leases.start(lease, node.cluster().epoch(), extent, ticket.claim.lease());
         started.add(lease);
         grants.add(new Claim.Grant(lease.name, id.attempt(), id.toString()));
       }

@@ -6,8 +6,10 @@ import io.replog.core.CommitTracker;
 import io.replog.core.Deduplicator.Earlier;
 import io.replog.core.Membership;
 import io.replog.core.NodeState;
+import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
+import io.replog.core.stream.StreamRow;
 import io.replog.evidence.Attestation;
 import io.replog.evidence.Signed;
 import io.replog.history.ReadExecutor;
@@ -349,6 +351,10 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
   public Cancellable write(
       StreamRequest request, Consumer<StreamOutcome> onResult, ReadExecutor readers) {
     return streamWrites.write(request, onResult, readers);
+  }
+
+  public void onOffsetRead(StreamRow row, Offset offset) {
+    streamWrites.onOffsetRead(row, offset);
   }
 
   /** Restarts the TTL of a stream that a client has read. */

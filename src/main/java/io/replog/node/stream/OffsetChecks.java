@@ -1,6 +1,7 @@
 package io.replog.node.stream;
 
 import io.replog.core.Refusal;
+import io.replog.core.stream.Offset;
 import io.replog.core.stream.OffsetCheck;
 import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRow;
@@ -21,6 +22,12 @@ import org.jspecify.annotations.Nullable;
  * The limit of waiting appends bounds the queues. On the node's thread only.
  */
 final class OffsetChecks {
+  /** As many as there may be leases. Beyond them, a position is checked in the log. */
+  private static final int MAX_KNOWN = 10_000;
+
+  private record Known(String name, int streamId, Offset offset) {}
+
+  private final LinkedHashSet<Known> known = new LinkedHashSet<>();
   private final WholeLog log;
   private final NodeLoop loop;
   private final Map<Reach, Queue> queues = new EnumMap<>(Reach.class);
@@ -121,6 +128,23 @@ final class OffsetChecks {
         place.release();
       }
     }
+  }
+
+  /** Notes that a stream has an offset. Its end needs no check anyway. */
+  void remember(StreamRow row, Offset offset) {
+    if (!offset.equals(row.end())) {
+      known.addLast(new Known(row.name(), row.id(), offset));
+      if (known.size() > MAX_KNOWN) {
+        known.removeFirst();
+      }
+    }
+  }
+
+  /** Returns whether a request stores a position at a remembered offset, and forgets that. */
+  boolean takeKnown(StreamRow row, StreamRequest request) {
+    return request.action() instanceof StreamRequest.StoreReader(_, Offset offset, _)
+        && offset != null
+        && known.remove(new Known(row.name(), row.id(), offset));
   }
 
   Check prepare(

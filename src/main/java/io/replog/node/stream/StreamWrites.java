@@ -4,6 +4,7 @@ import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.Refusal;
 import io.replog.core.WriteConcern;
+import io.replog.core.stream.Offset;
 import io.replog.core.stream.OffsetCheck;
 import io.replog.core.stream.StreamEntry;
 import io.replog.core.stream.StreamFrame;
@@ -198,6 +199,10 @@ public final class StreamWrites {
     }
   }
 
+  public void onOffsetRead(StreamRow row, Offset offset) {
+    checks.remember(row, offset);
+  }
+
   public Cancellable write(
       StreamRequest request, Consumer<StreamOutcome> onResult, ReadExecutor readers) {
     String name = request.name(); // the callback must not keep the body in memory
@@ -288,6 +293,8 @@ public final class StreamWrites {
       }
       case StreamRules.Write write -> append(request, write, onResult);
       case StreamRules.Answer(StreamOutcome outcome) -> confirm(request, outcome, onResult);
+      case StreamRules.ReadSource(StreamRow source) when checks.takeKnown(source, request) ->
+          decide(request, new OffsetCheck.Valid(source), onResult, readers);
       case StreamRules.ReadSource(StreamRow source) -> {
         Wait wait = new Wait(request.timeout(), onResult);
         wait.check =

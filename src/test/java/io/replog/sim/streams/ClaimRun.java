@@ -22,6 +22,8 @@ import io.replog.sim.streams.ClaimInvariants.Reading;
 import io.replog.sim.streams.ClaimLeaseModel.Job;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -40,7 +42,7 @@ import org.jspecify.annotations.Nullable;
  * fail leases, also ones that have ended. They die, overrun their leases and withdraw claims. An
  * operator views pools, retries, skips and resets. Masters are killed, paused and cut off. Some
  * streams always have more work, fail with every worker, or cannot be read. With an odd seed, a
- * queue has room for two names. In a fifth of the seeds, a claim takes three pages.
+ * queue has room for two names. In half of the seeds, a claim takes three pages.
  */
 public final class ClaimRun {
   /** Stands for a profile in {@link Mutation#LIST}. */
@@ -71,7 +73,7 @@ public final class ClaimRun {
   public ClaimRun(long seed) {
     this.random = new SplittableRandom(seed);
     this.scenario = new Scenario(2, 2, seed);
-    this.maxPages = seed % 10 >= 8 ? 3 : 1;
+    this.maxPages = seed % 4 >= 2 ? 3 : 1;
     this.limits = seed % 2 == 0 ? ClaimLimits.DEFAULT : new ClaimLimits(3, 1000, 100);
   }
 
@@ -279,7 +281,10 @@ public final class ClaimRun {
             later(400, () -> work(reader, prefix));
           }
         };
-    SimNode master = random.nextInt(20) == 0 ? scenario.node("master-1") : anyMaster();
+    claim(random.nextInt(20) == 0 ? scenario.node("master-1") : anyMaster(), reader, prefix, again);
+  }
+
+  private void claim(SimNode master, String reader, String prefix, Runnable again) {
     if (!master.up()) {
       again.run();
       return;
@@ -410,8 +415,19 @@ public final class ClaimRun {
           met.add(outcome.getClass().getSimpleName());
           if (outcome instanceof StreamOutcome.ReaderStored) {
             checks.stored(key, next);
+            askDeposedMaster(key);
           }
         });
+  }
+
+  /** A master that has missed its deposition still has the finished page in its table. */
+  private void askDeposedMaster(Reading key) {
+    List<SimNode> leading =
+        scenario.cluster().masters().stream().filter(node -> node.activeEpoch() > 0).toList();
+    if (leading.size() > 1) {
+      SimNode deposed = Collections.min(leading, Comparator.comparingLong(SimNode::activeEpoch));
+      claim(deposed, key.reader(), "o/", () -> {});
+    }
   }
 
   private Claims claims(SimNode master) {

@@ -2,9 +2,11 @@ package io.replog.sim.streams;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
 import static org.assertj.core.api.Assertions.tuple;
 
 import io.replog.core.stream.Offset;
+import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.node.claim.Claim;
 import io.replog.node.claim.ClaimLimits;
@@ -251,6 +253,33 @@ class ClaimsTest {
         .containsExactly("o/a", "o/b", "o/d");
     claim("next", "o/");
     assertThat(answers).containsExactly("next o/c");
+  }
+
+  @Test
+  void theFinishOfAPageThatTheMasterHasReadNeedsNoReadOfTheLog() {
+    begin(ClaimLimits.DEFAULT);
+    create("o/a");
+    Offset first = master.node().streams().row("o/a").end();
+    write(new StreamWrite.Append("o/a", false, "y", false, null, null, null));
+    Claim.Pages pages = (_, _, _) -> completedFuture(new Claim.Extent(first, false));
+    scenario.<Claim.Outcome>answer(
+        done -> claims.claim(new Claim("reader", "o/", Duration.ofHours(1), 1, pages), done));
+
+    var finish = new StreamRequest.StoreReader("reader", first, Offset.BEGINNING);
+    StreamOutcome outcome =
+        scenario.answer(
+            done ->
+                master
+                    .node()
+                    .streams()
+                    .write(
+                        new StreamRequest("o/a", finish, null, null),
+                        done,
+                        Runnable::run,
+                        () -> {},
+                        _ -> fail("the master reads the log")));
+
+    assertThat(outcome).isEqualTo(new StreamOutcome.ReaderStored());
   }
 
   private void begin(ClaimLimits limits) {

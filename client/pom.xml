@@ -68,6 +68,7 @@
             <include>module-info.java</include>
             <include>io/replog/client/**</include>
             <include>io/replog/json/**</include>
+            <include>io/replog/text/ProducerIds.java</include>
             <include>io/replog/tls/**</include>
           </includes>
         </configuration>
@@ -90,6 +91,7 @@
           <includes>
             <include>io/replog/client/**</include>
             <include>io/replog/json/**</include>
+            <include>io/replog/text/ProducerIds.java</include>
             <include>io/replog/tls/**</include>
           </includes>
         </configuration>

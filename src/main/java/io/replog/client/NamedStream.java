@@ -3,6 +3,7 @@ package io.replog.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.client.Retries.Kind;
+import io.replog.text.ProducerIds;
 import java.io.InputStream;
 import java.net.URLEncoder;
 import java.net.http.HttpRequest;
@@ -518,14 +519,8 @@ public final class NamedStream {
     }
   }
 
-  /** Encodes like JavaScript's {@code encodeURIComponent}, as the other clients do. */
   private static String producerOf(String key) {
-    return encode(Json.encodable(key, "the key"))
-        .replace("%21", "!")
-        .replace("%27", "'")
-        .replace("%28", "(")
-        .replace("%29", ")")
-        .replace("%7E", "~");
+    return ProducerIds.ofKey(Json.encodable(key, "the key"));
   }
 
   private interface PageHandler {

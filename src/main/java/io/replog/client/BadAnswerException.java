@@ -11,6 +11,11 @@ public final class BadAnswerException extends ClientException {
     this.status = status;
   }
 
+  BadAnswerException(BadAnswerException original) {
+    super(String.valueOf(original.getMessage()));
+    this.status = original.status;
+  }
+
   /** Returns whether the status says that the request was not executed. */
   boolean isRefusal() {
     return status >= 300;

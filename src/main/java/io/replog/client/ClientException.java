@@ -55,6 +55,20 @@ public abstract sealed class ClientException extends Exception
     isOutcomeUnknown = isUnknown;
   }
 
+  /** Returns the failure of a shared request for one of its calls, which adds its own verdict. */
+  final ClientException copy() {
+    ClientException copy =
+        switch (this) {
+          case ProblemException refused -> new ProblemException(refused.problem());
+          case UnreachableException unreachable -> new UnreachableException(unreachable);
+          case BadAnswerException answer -> new BadAnswerException(answer);
+          case LostAnswerException _ ->
+              new LostAnswerException(String.valueOf(getMessage()), getCause());
+        };
+    copy.retryAfter = retryAfter;
+    return copy;
+  }
+
   /** Returns the status of an error response; 0 for any other failure. */
   final int status() {
     return this instanceof ProblemException refused ? refused.problem().status() : 0;

@@ -13,8 +13,16 @@ import java.time.Duration;
  *     response. For an append without a timeout the client waits without limit.
  * @param attempts how often a call without a {@link Failover} sends a request that is safe to
  *     repeat, at least 1. Unless this is 1, the call repeats a 429 for 30 s
+ * @param shareRequests whether concurrent appends to streams, and concurrent positions, may share a
+ *     {@code POST /v1/writes}. Each call still gets its own result, and a lone call sends a plain
+ *     request. Turn it off if a mock or a proxy must see a request for each call
  */
-public record Limits(Duration connect, Duration answer, Duration beyondTimeout, int attempts) {
+public record Limits(
+    Duration connect,
+    Duration answer,
+    Duration beyondTimeout,
+    int attempts,
+    boolean shareRequests) {
   public static final Limits DEFAULT =
       new Limits(Duration.ofSeconds(3), Duration.ofSeconds(10), Duration.ofSeconds(30), 4);
 
@@ -26,5 +34,14 @@ public record Limits(Duration connect, Duration answer, Duration beyondTimeout, 
     if (attempts < 1) {
       throw new IllegalArgumentException("attempts must be at least 1, not " + attempts);
     }
+  }
+
+  /** Creates limits with shared requests. */
+  public Limits(Duration connect, Duration answer, Duration beyondTimeout, int attempts) {
+    this(connect, answer, beyondTimeout, attempts, true);
+  }
+
+  public Limits withShareRequests(boolean other) {
+    return new Limits(connect, answer, beyondTimeout, attempts, other);
   }
 }

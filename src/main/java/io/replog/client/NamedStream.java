@@ -3,6 +3,7 @@ package io.replog.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.client.Retries.Kind;
+import io.replog.json.JsonValues;
 import io.replog.text.ProducerIds;
 import java.io.InputStream;
 import java.net.URLEncoder;
@@ -11,6 +12,7 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -45,6 +47,7 @@ public final class NamedStream {
 
   private final Retries retries;
   private final SeenStreams seen;
+  private final String plainName;
   private final String name;
   private final String path;
 
@@ -115,6 +118,9 @@ public final class NamedStream {
   /** A response, with its whole body. */
   private record Answer(StreamPage page, String cursor, String receipt) {}
 
+  /** The response to a successful write, which is the same for a plain and a shared request. */
+  private record Written(int status, String offset) {}
+
   /**
    * A producer's stored append.
    *
@@ -126,6 +132,7 @@ public final class NamedStream {
   NamedStream(Retries retries, String name) {
     this.retries = retries;
     this.seen = retries.client().seenStreams();
+    this.plainName = name;
     this.name = encodeName(name);
     this.path = "/v1/stream/" + this.name;
   }
@@ -399,7 +406,7 @@ public final class NamedStream {
   }
 
   public void storePosition(String reader, String offset) throws ClientException {
-    send(Kind.REPEATABLE_WRITE, "PUT", path(reader), offset.getBytes(UTF_8), TYPE, "text/plain");
+    retries.send(Kind.REPEATABLE_WRITE, node -> storeOnce(node, reader, "", offset));
   }
 
   public void forgetPosition(String reader) throws ClientException {
@@ -421,7 +428,8 @@ public final class NamedStream {
     try {
       return call.send(
           node -> {
-            HttpResponse<InputStream> head = postAs(node, id, seq, contentType, "", data);
+            HttpResponse<InputStream> head =
+                watched(node, same -> postAs(same, id, seq, contentType, "", data));
             expected[0] = seq == 0 ? "" : header(head, "Producer-Expected-Seq");
             Answer answer = answer(node, head);
             if (head.statusCode() == 204 && !call.isInDoubt()) {
@@ -486,14 +494,85 @@ public final class NamedStream {
       throws ClientException {
     String at = Objects.requireNonNullElse(options.at(), "");
     String key = options.key();
+    Retries.Request<Written> alone =
+        same ->
+            written(
+                same,
+                key == null
+                    ? request(same, "POST", path, data, TYPE, contentType, "If-Match", at)
+                    : postAs(same, producerOf(key), 0, contentType, at, data));
+    JsonValues.Content write =
+        out -> {
+          out.writeStringProperty("stream", plainName);
+          out.writeStringProperty("contentType", contentType);
+          out.writeStringProperty("base64", Base64.getEncoder().encodeToString(data));
+          if (key != null) {
+            out.writeStringProperty("key", key);
+          }
+          if (!at.isEmpty()) {
+            out.writeStringProperty("at", at);
+          }
+        };
+    Retries.Request<Written> attempt =
+        data.length > SharedWrites.MAX_DATA_BYTES
+            ? alone
+            : same -> same.writes().append(write, alone, result -> written(same, result, true));
     if (key == null) {
-      return answer(node, request(node, "POST", path, data, TYPE, contentType, "If-Match", at))
-          .page
-          .nextOffset();
+      return attempt.sendTo(node).offset;
     }
-    HttpResponse<InputStream> head = postAs(node, producerOf(key), 0, contentType, at, data);
-    String end = answer(node, head).page.nextOffset();
-    return head.statusCode() == 204 && !at.isEmpty() ? at : end;
+    Written written = watched(node, attempt);
+    return written.status == 204 && !at.isEmpty() ? at : written.offset;
+  }
+
+  private Written createOnce(Transport node, String contentType) throws ClientException {
+    return node.writes()
+        .append(
+            out -> {
+              out.writeStringProperty("stream", plainName);
+              out.writeObjectPropertyStart("create");
+              out.writeStringProperty("contentType", contentType.strip());
+              out.writeEndObject();
+            },
+            same -> written(same, request(same, "PUT", path, NO_BODY, TYPE, contentType)),
+            result -> written(node, result, true));
+  }
+
+  /**
+   * @param from the position to replace; empty for any
+   */
+  private Written storeOnce(Transport node, String reader, String from, String to)
+      throws ClientException {
+    String target = path(reader);
+    String[] headers = {TYPE, "text/plain", "If-Match", from};
+    return node.writes()
+        .position(
+            out -> {
+              out.writeStringProperty("stream", plainName);
+              out.writeStringProperty("reader", reader);
+              out.writeStringProperty("position", to);
+              if (!from.isEmpty()) {
+                out.writeStringProperty("from", from);
+              }
+            },
+            same -> written(same, request(same, "PUT", target, to.getBytes(UTF_8), headers)),
+            result -> written(node, result, false));
+  }
+
+  private Written written(Transport node, HttpResponse<InputStream> head) throws ClientException {
+    return new Written(head.statusCode(), answer(node, head).page.nextOffset());
+  }
+
+  /** Reads the result of a write in a shared request, or throws its error. */
+  private Written written(Transport node, Json result, boolean hasOffset) throws ClientException {
+    int status = (int) result.number("status", 0);
+    String offset = result.text("offset", "");
+    if (status / 100 != 2) {
+      throw onError(SharedWrites.errorIn(node, result), result.isTrue("closed"));
+    } else if (hasOffset ? offset.isEmpty() : status != 204) {
+      throw SharedWrites.badResult(node);
+    }
+    seen.add(name);
+    return new Written(status, offset);
   }
 
   private HttpResponse<InputStream> postAs(
@@ -502,15 +581,16 @@ public final class NamedStream {
     String[] headers = {
       TYPE, type, "If-Match", at, "Producer-Id", id, "Producer-Epoch", "0", "Producer-Seq", "" + seq
     };
-    return retries
-        .watch(node, false)
-        .ofStream(path)
-        .send(watched -> request(watched, "POST", path, data, headers));
+    return request(node, "POST", path, data, headers);
+  }
+
+  private <T> T watched(Transport node, Retries.Request<T> attempt) throws ClientException {
+    return retries.watch(node, false).ofStream(path).send(attempt);
   }
 
   private void createForAppend(String contentType, boolean isAppendInDoubt) throws ClientException {
     try {
-      create(contentType);
+      retries.send(Kind.REPEATABLE_WRITE, node -> createOnce(node, contentType));
     } catch (ClientException e) {
       if (e.status() != 409) { // with 409, somebody else was first, with other settings
         e.setFinal(isAppendInDoubt);
@@ -581,14 +661,13 @@ public final class NamedStream {
    *     if the stream was deleted
    */
   public void move(String reader, String from, String to) throws ClientException {
-    String[] headers = {TYPE, "text/plain", "If-Match", from};
     Retries.Call call = retries.call(Kind.REPEATABLE_WRITE);
     // as a result, a conflict keeps its status also after a lost answer
     Optional<ProblemException> conflict =
         call.send(
             node -> {
               try {
-                answer(node, request(node, "PUT", path(reader), to.getBytes(UTF_8), headers));
+                storeOnce(node, reader, from, to);
                 return Optional.empty();
               } catch (ProblemException e) {
                 if (!isConflict(e)) {
@@ -655,15 +734,7 @@ public final class NamedStream {
 
   private Answer answer(Transport node, HttpResponse<InputStream> head) throws ClientException {
     if (head.statusCode() / 100 != 2) {
-      ClientException error = node.errorFrom(head);
-      if (error instanceof ProblemException && error.status() == 404) {
-        seen.remove(name);
-      }
-      throw error instanceof ProblemException refused
-              && refused.status() == 409
-              && header(head, CLOSED).equals("true")
-          ? new StreamClosedException(name, refused.problem())
-          : error;
+      throw onError(node.errorFrom(head), header(head, CLOSED).equals("true"));
     }
     StreamPage page =
         new StreamPage(
@@ -687,6 +758,16 @@ public final class NamedStream {
       seen.remove(name);
     }
     return new Answer(page, header(head, "Stream-Cursor"), header(head, "Replog-Receipt"));
+  }
+
+  /** Notes that the stream is absent, or names it in the error that it is closed. */
+  private ClientException onError(ClientException error, boolean isClosed) {
+    if (error.status() == 404) {
+      seen.remove(name);
+    }
+    return error instanceof ProblemException refused && refused.status() == 409 && isClosed
+        ? new StreamClosedException(name, refused.problem())
+        : error;
   }
 
   private static String header(HttpResponse<?> response, String header) {

@@ -354,7 +354,7 @@ final class Retries {
 
   private static boolean wasNotSent(ClientException failure) {
     return failure instanceof UnreachableException
-        || failure.getCause() instanceof Transport.Closed
+        || failure.getCause() instanceof Transport.NotSent
         || failure.getCause() instanceof SSLHandshakeException;
   }
 

@@ -60,8 +60,8 @@ final class Transport implements AutoCloseable {
 
   private static final long LONG_UPLOAD_BYTES = 1 << 20;
 
-  /** The cause of a failure whose request was not sent, because the client was closed before. */
-  static final class Closed extends Exception {}
+  /** The cause of a failure before the request left: the client was closed, or the call ended. */
+  static final class NotSent extends Exception {}
 
   private final URI url;
   private final String base;
@@ -70,6 +70,7 @@ final class Transport implements AutoCloseable {
   private final CurrentCredentials credentials;
   private final Membership membership;
   private final HttpClient http;
+  private final SharedWrites writes;
   private volatile boolean isClosed;
 
   /** The JDK's client uses the selector that was the default when it was built. */
@@ -93,10 +94,15 @@ final class Transport implements AutoCloseable {
     }
     this.http =
         builder.sslContext(StrictSslContext.following(() -> credentials.get().tls())).build();
+    this.writes = new SharedWrites(this, limits.shareRequests());
   }
 
   URI url() {
     return url;
+  }
+
+  SharedWrites writes() {
+    return writes;
   }
 
   URI resolve(String pathAndQuery) {
@@ -339,7 +345,7 @@ final class Transport implements AutoCloseable {
   }
 
   /** Parses seconds or a date. Returns null for other text, which HTTP lets a client ignore. */
-  private static @Nullable Duration pauseOf(String retryAfter) {
+  static @Nullable Duration pauseOf(String retryAfter) {
     try {
       double millis =
           retryAfter.matches("\\d+(\\.\\d+)?")
@@ -437,7 +443,7 @@ final class Transport implements AutoCloseable {
   }
 
   static LostAnswerException closedFailure() {
-    return new LostAnswerException("the client is closed, so nothing was sent", new Closed());
+    return new LostAnswerException("the client is closed, so nothing was sent", new NotSent());
   }
 
   @Override

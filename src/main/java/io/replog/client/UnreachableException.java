@@ -11,6 +11,11 @@ public final class UnreachableException extends ClientException {
     this.url = url;
   }
 
+  UnreachableException(UnreachableException original) {
+    super(String.valueOf(original.getMessage()), original.getCause());
+    this.url = original.url;
+  }
+
   /** Returns the URL of the node. */
   public URI url() {
     return url;

@@ -18,6 +18,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.function.Consumer;
+import java.util.function.Function;
 
 /** An HTTP server that returns prepared responses and records the requests. */
 public final class StubNode implements AutoCloseable {
@@ -27,6 +28,9 @@ public final class StubNode implements AutoCloseable {
       return headers.getOrDefault(name, List.of("")).getFirst();
     }
   }
+
+  /** A response that a test computes from its request. */
+  record Response(int status, String type, String body, Map<String, String> headers) {}
 
   private record Answer(
       int status,
@@ -42,6 +46,8 @@ public final class StubNode implements AutoCloseable {
   private final BlockingQueue<Answer> answers = new LinkedBlockingQueue<>();
   private final Map<String, Answer> answersByPath = new ConcurrentHashMap<>();
   private final List<Request> requests = new CopyOnWriteArrayList<>();
+
+  private volatile Function<Request, Response> computed;
 
   public StubNode() {
     this(0, _ -> {});
@@ -92,6 +98,13 @@ public final class StubNode implements AutoCloseable {
     return this;
   }
 
+  /**
+   * Computes the response to each request for which none is prepared; null closes the connection.
+   */
+  void computes(Function<Request, Response> responses) {
+    computed = responses;
+  }
+
   public boolean hasPreparedAnswers() {
     return !answers.isEmpty();
   }
@@ -101,15 +114,19 @@ public final class StubNode implements AutoCloseable {
   }
 
   private void handle(HttpExchange exchange) throws IOException {
-    requests.add(
+    var request =
         new Request(
             exchange.getRequestMethod() + " " + exchange.getRequestURI(),
             Map.copyOf(exchange.getRequestHeaders()),
-            new String(exchange.getRequestBody().readAllBytes(), UTF_8)));
+            new String(exchange.getRequestBody().readAllBytes(), UTF_8));
+    requests.add(request);
     URI target = exchange.getRequestURI();
     Answer answer = answersByPath.getOrDefault("" + target, answersByPath.get(target.getPath()));
     if (answer == null) {
       answer = answers.poll();
+    }
+    if (answer == null && computed != null && computed.apply(request) instanceof Response own) {
+      answer = new Answer(own.status(), own.type(), own.body(), own.headers(), false, AT_ONCE);
     }
     if (answer == null) {
       exchange.close(); // no response is prepared: close the connection

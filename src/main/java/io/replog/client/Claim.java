@@ -45,7 +45,10 @@ public record Claim(String stream, String from, StreamPage page, long attempt, l
     FAILED
   }
 
-  /** Does the work, on the thread that runs the worker. */
+  /**
+   * Does the work, on the thread that runs the worker. With a {@link Worker.Options#concurrency}
+   * above 1, several threads call it at once, and one of them makes all calls about one claim.
+   */
   public interface Handler extends OutageListener {
     /**
      * Handles a page, which is not empty. An exception is a failure of the page, and also ends

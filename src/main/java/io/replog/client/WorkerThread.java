@@ -4,17 +4,15 @@ import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the thread of a {@link Worker} is doing, and who may interrupt it. An interrupt from here
- * ends with the step that it was meant for, so it reaches neither a later page nor the caller.
+ * What a thread of a {@link Worker} is doing, and who may interrupt it. An interrupt from here ends
+ * with the step that it was meant for, so it reaches neither a later page nor the caller.
  */
 final class WorkerThread {
   /** A busy master answers within this time, and a page that is under way can be released. */
-  private static final Duration TO_END_CLAIM = Duration.ofMillis(500);
+  static final Duration TO_END_CLAIM = Duration.ofMillis(500);
 
   /** How long a request after the handler may take once the grace period is over. */
   private static final Duration TO_REPORT = Duration.ofSeconds(3);
-
-  private static final long CHECK_MILLIS = 20;
 
   /** Why a handler was told to stop. */
   enum Stop {
@@ -93,15 +91,31 @@ final class WorkerThread {
     return true;
   }
 
-  void drain(Duration grace) throws InterruptedException {
-    long startNanos = System.nanoTime();
-    while (advanceDrain(grace, startNanos)) {
-      Thread.sleep(CHECK_MILLIS);
+  synchronized boolean isCurrent() {
+    return Thread.currentThread().equals(thread);
+  }
+
+  /** Interrupts a claim, if one is under way. */
+  synchronized void endClaim() {
+    if (isClaiming) {
+      interrupt();
     }
   }
 
-  /** Returns whether the caller has to go on waiting. */
-  private synchronized boolean advanceDrain(Duration grace, long startNanos) {
+  /** Interrupts the thread for the application, so the interrupt outlasts the present step. */
+  synchronized void passInterrupt() {
+    if (thread != null) {
+      thread.interrupt();
+    }
+  }
+
+  /** Lets no further claim or handler begin. */
+  synchronized void beginDrain() {
+    isDraining = true;
+  }
+
+  /** Interrupts a step that has had its time. Returns whether the caller has to go on waiting. */
+  synchronized boolean advanceDrain(Duration grace, long startNanos) {
     isDraining = true;
     if (thread == null) {
       return false;
@@ -116,7 +130,7 @@ final class WorkerThread {
         : isGraceOver && hasPassed(TO_REPORT, stepNanos)) {
       interrupt();
     }
-    return !thread.equals(Thread.currentThread());
+    return !isCurrent();
   }
 
   private void interrupt() {

@@ -20,6 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -53,6 +54,9 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
   private static final SettingType<Duration> GRACE =
       SettingType.duration(Duration.ZERO, Duration.ofDays(365));
   private static final int MAX_LIMIT = 4000;
+
+  /** The worker asks for the cause on the thread that has handled the page. */
+  private static final ThreadLocal<String> CAUSE_OF_FAILURE = ThreadLocal.withInitial(() -> "");
 
   @Parameters(index = "0", paramLabel = "PREFIX", description = "Such as orders/.")
   private String prefix = "";
@@ -88,6 +92,14 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
   private int limit = 1;
 
   @Option(
+      names = "--concurrency",
+      paramLabel = "N",
+      description =
+          "How many commands run at once, each for another stream. They share the worker's standard"
+              + " output and standard error. Default: 1.")
+  private int concurrency = 1;
+
+  @Option(
       names = "--time-limit",
       paramLabel = "TIME",
       description = "End a command that takes longer, and count that as a failure. Default: none.")
@@ -111,19 +123,22 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
 
   private final SignalWitness witness = new SignalWitness();
   private @Nullable Worker worker;
-  private @Nullable IOException startFailure;
-  private String causeOfFailure = "";
+  private volatile @Nullable IOException startFailure;
 
   @Override
   public Integer call() throws ClientException {
     if (limit < 1 || limit > MAX_LIMIT) {
       throw usageError("--limit must be from 1 to " + MAX_LIMIT);
     }
+    if (concurrency < 1 || concurrency > Worker.Options.MAX_CONCURRENCY) {
+      throw usageError("--concurrency must be from 1 to " + Worker.Options.MAX_CONCURRENCY);
+    }
     Worker.Options options =
         Worker.Options.DEFAULT
             .withClaims(new Claim.Options(LEASE.require("--lease", lease), limit, node.failover()))
             .withTimeLimit(timeLimit == null ? null : TIME_LIMIT.require("--time-limit", timeLimit))
-            .withGrowingPauses(hasBackoff);
+            .withGrowingPauses(hasBackoff)
+            .withConcurrency(concurrency);
     Duration gracePeriod = GRACE.require("--grace", grace);
     try (witness;
         ReplogClient client = node.client()) {
@@ -159,9 +174,12 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
             "REPLOG_STREAM_FROM", claim.from(),
             "REPLOG_STREAM_NEXT", claim.page().nextOffset(),
             "REPLOG_STREAM_ATTEMPT", Long.toString(claim.attempt()));
-    witness.watch();
+    BooleanSupplier hasSeenSignal = witness.watch();
     try {
-      return await(claim, new ProgramRun(command, variables, ReadCommand.bytesOf(claim.page())));
+      return await(
+          claim,
+          new ProgramRun(command, variables, ReadCommand.bytesOf(claim.page())),
+          hasSeenSignal);
     } catch (IOException e) {
       startFailure = e;
       return giveUp();
@@ -170,7 +188,7 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
 
   @Override
   public String causeOfFailure(Claim claim) {
-    return causeOfFailure;
+    return CAUSE_OF_FAILURE.get();
   }
 
   @Override
@@ -216,25 +234,25 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
     new OutageReport(escapingErr()).onOutageEnd();
   }
 
-  private Claim.Result await(Claim claim, ProgramRun run) {
+  private Claim.Result await(Claim claim, ProgramRun run, BooleanSupplier hasSeenSignal) {
     int exitCode;
     try {
       exitCode = run.await();
     } catch (InterruptedException toldToStop) {
       run.end();
       Thread.currentThread().interrupt();
-      causeOfFailure = "the worker was interrupted";
+      CAUSE_OF_FAILURE.set("the worker was interrupted");
       return Claim.Result.FAILED;
     }
-    if (witness.hasSeenSignal()) {
+    if (hasSeenSignal.getAsBoolean()) {
       return giveUp();
     }
     if (exitCode == 0) {
       return Claim.Result.DONE;
     }
     String error = run.lastError();
-    causeOfFailure =
-        error.isEmpty() ? "exit code " + exitCode : error + " (exit code " + exitCode + ")";
+    CAUSE_OF_FAILURE.set(
+        error.isEmpty() ? "exit code " + exitCode : error + " (exit code " + exitCode + ")");
     warn(
         claim.stream(),
         "attempt %d exited with %d; the page returns after %s"
@@ -243,12 +261,12 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
   }
 
   private Claim.Result refuse(Claim claim, String cause) {
-    causeOfFailure = cause;
+    CAUSE_OF_FAILURE.set(cause);
     warn(claim.stream(), cause);
     return Claim.Result.FAILED;
   }
 
-  /** Releases the page, which is not at fault, and ends the work. */
+  /** Releases the page, which is not at fault, and ends the work after the other programs. */
   private Claim.Result giveUp() {
     Objects.requireNonNull(worker).drain(Duration.ZERO);
     return Claim.Result.FAILED;

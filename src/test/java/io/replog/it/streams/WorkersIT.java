@@ -265,6 +265,63 @@ class WorkersIT {
 
   @Test
   @Order(1)
+  void concurrentProgramsKeepTheirOwnInputAndError() throws Exception {
+    for (int i = 0; i < 4; i++) {
+      append("four/" + i, i);
+    }
+    String script =
+        """
+        read -r event; echo >> "$0/begun"
+        while [ $(wc -l < "$0/begun") -lt 4 ]; do sleep 0.1; done
+        echo "output $event"; echo "error $event" >&2; exit $event
+        """;
+    ReplogProcess worker = worker("four/", "1h --concurrency 4", "" + standby.url(), script);
+
+    eventually(
+        () ->
+            pool("pool", "four/").behind().stream().filter(one -> one.error() != null).count()
+                == 3);
+    worker.stop();
+    assertThat(pool("pool", "four/").behind())
+        .map(stream -> stream.name() + ": " + stream.error())
+        .containsExactlyInAnyOrder(
+            "four/1: error 1 (exit code 1)",
+            "four/2: error 2 (exit code 2)",
+            "four/3: error 3 (exit code 3)");
+    for (int i = 0; i < 4; i++) {
+      assertThat(worker.output()).contains("output " + i, "error " + i);
+      client.stream("four/" + i).delete();
+    }
+  }
+
+  @Test
+  @Order(1)
+  void aSignalToAllProcessesLetsEachProgramEndAndReleasesItsPage() throws Exception {
+    append("both/1", 1);
+    append("both/3", 1);
+    // a second SIGTERM, from the worker, would run the trap again
+    String script =
+        """
+        trap 'sleep ${REPLOG_STREAM#both/}; echo >> "$0/ended"; end=1' TERM
+        echo >> "$0/begun"
+        while [ -z "$end" ]; do sleep 0.1; done
+        """;
+    ReplogProcess worker = worker("both/", "1h --concurrency 3", "" + master.url(), script);
+    eventually(() -> lines("begun").size() == 2);
+
+    ProcessHandle.of(worker.pid()).orElseThrow().children().forEach(ProcessHandle::destroy);
+    worker.stop();
+
+    assertThat(lines("ended")).hasSize(2);
+    assertThat(pool("pool", "both/").behind())
+        .hasSize(2)
+        .allMatch(stream -> stream.state().equals("waiting") && stream.error() == null);
+    client.stream("both/1").delete();
+    client.stream("both/3").delete();
+  }
+
+  @Test
+  @Order(1)
   void theWorkersOfTheLastReleaseWorkWithThisNode() throws Exception {
     ReleasedJar release = ReleasedJar.previous(PROCESSES);
     assertThat(release.call(ReleasedWorker.class, standby.url())).isEqualTo(SECOND_ATTEMPT);
@@ -283,7 +340,7 @@ class WorkersIT {
   void theseWorkersWaitForANodeOfTheLastReleaseAndWorkWithIt() throws Exception {
     ReleasedJar release = ReleasedJar.previous(PROCESSES);
     TestNode old = TestCluster.with(PROCESSES).secondaries(0).registering().make().master();
-    ReplogProcess worker = worker("new/", "2s", "" + old.url(), FAIL_ONCE);
+    ReplogProcess worker = worker("new/", "2s --concurrency 2", "" + old.url(), FAIL_ONCE);
     eventually(() -> worker.output().contains("waiting for the cluster"));
     old.process().setJar(release.path());
     old.start();

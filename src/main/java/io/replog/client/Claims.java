@@ -1,0 +1,81 @@
+package io.replog.client;
+
+import java.io.InputStream;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The requests by which one {@link Worker} claims pages. For one thread. */
+final class Claims {
+  /** Below the timeouts of common proxies. */
+  private static final Duration WAIT = Duration.ofSeconds(10);
+
+  /** How long claims ask for one page after a master of 0.12.0 has refused {@code pages}. */
+  private static final Duration AFTER_REFUSAL = Duration.ofMinutes(1);
+
+  private static final int MAX_PAGES = 256;
+
+  private final Retries retries;
+  private final String path;
+  private @Nullable Moment refused;
+
+  Claims(Retries retries, String reader, String prefix, Claim.Options options) {
+    this.retries = retries;
+    this.path =
+        "/v1/claims/%s?prefix=%s&lease=%s&limit=%s&wait=%s"
+            .formatted(
+                NamedStream.encode(reader),
+                NamedStream.encode(prefix),
+                options.lease().toMillis(),
+                options.limit(),
+                WAIT.toMillis());
+  }
+
+  /** Returns at most so many pages, and none if no work has arrived in time. */
+  List<JsonPage> next(int pages) throws ClientException {
+    // a claim writes nothing, and the leases of a lost one expire
+    return retries.send(Retries.Kind.POLL, node -> claimAt(node, Math.min(pages, MAX_PAGES)));
+  }
+
+  private List<JsonPage> claimAt(Transport node, int pages) throws ClientException {
+    if (pages > 1 && (refused == null || refused.isOlderThan(AFTER_REFUSAL))) {
+      try {
+        return post(node, pages);
+      } catch (ProblemException e) {
+        if (e.status() != 400) {
+          throw e;
+        }
+        refused = Moment.now(); // if the cause is another one, the plain claim reports it
+      }
+    }
+    return post(node, 1);
+  }
+
+  private List<JsonPage> post(Transport node, int pages) throws ClientException {
+    HttpResponse<InputStream> response =
+        node.send(
+            node.request(pages == 1 ? path : path + "&pages=" + pages, "application/json")
+                .POST(HttpRequest.BodyPublishers.noBody()),
+            NamedStream.TIMEOUT);
+    if (response.statusCode() != 200 && response.statusCode() != 204) {
+      throw node.errorFrom(response);
+    }
+    String body = JsonPage.body(node, response);
+    if (response.statusCode() == 204) {
+      return List.of();
+    }
+    String array = pages == 1 ? null : Json.takeOut(body, "pages").member();
+    List<JsonPage> claimed = new ArrayList<>();
+    for (String text : array == null ? List.of(body) : Json.split(array)) {
+      JsonPage page = JsonPage.parse(node, response, text);
+      if (page.lease() == null) {
+        throw node.badAnswer(response, "a claimed page names no lease");
+      }
+      claimed.add(page);
+    }
+    return claimed;
+  }
+}

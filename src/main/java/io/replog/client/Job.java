@@ -1,0 +1,226 @@
+package io.replog.client;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+import static java.util.concurrent.TimeUnit.NANOSECONDS;
+
+import io.replog.client.Claim.Result;
+import io.replog.client.WorkerThread.Stop;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Future;
+import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * A {@link Worker}'s work for one claimed page, on one thread. It renews the lease while the
+ * handler runs, and then stores the position or reports the failure.
+ */
+final class Job {
+  private final Retries retries;
+  private final String reader;
+  private final Worker.Options options;
+  private final Claim.Handler handler;
+  private final ScheduledExecutorService timers;
+  private final WorkerThread thread;
+  private final Listener listener;
+
+  interface Listener {
+    /** Learns that the handler has ended, before the job reports that to the master. */
+    void onHandlerEnd(boolean endsWork);
+  }
+
+  Job(
+      Retries retries,
+      String reader,
+      Worker.Options options,
+      Claim.Handler handler,
+      ScheduledExecutorService timers,
+      WorkerThread thread,
+      Listener listener) {
+    this.retries = retries;
+    this.reader = reader;
+    this.options = options;
+    this.handler = handler;
+    this.timers = timers;
+    this.thread = thread;
+    this.listener = listener;
+  }
+
+  /** Returns the handler's result, if it has run. */
+  Result run(JsonPage claimed) throws ClientException {
+    thread.beginReport();
+    Lease lease = new Lease(retries, reader, claimed);
+    StreamPage page = claimed.page();
+    if (page == null) {
+      reportUnreadable(lease, claimed.problem());
+      return Result.FAILED;
+    }
+    Claim claim =
+        new Claim(
+            claimed.name(),
+            claimed.from(),
+            page,
+            requireNonNullElse(claimed.head().number("attempt"), 1L),
+            requireNonNullElse(claimed.head().number("skipped"), 0L));
+    if (page.isEmpty()) {
+      if (claim.skipped() > 0) {
+        handler.onAllSkipped(claim);
+      }
+      store(claim, lease);
+      return Result.DONE;
+    }
+    if (!thread.beginHandler(lease)) {
+      release(lease);
+      return Result.FAILED;
+    }
+    return attempt(claim, lease);
+  }
+
+  private void reportUnreadable(Lease lease, Problem problem) throws ClientException {
+    if (problem.status() == 404) {
+      return; // the stream was deleted, and its lease with it
+    }
+    ProblemException cause = new ProblemException(problem);
+    fail(lease, textOf(cause));
+    try {
+      handler.onUnreadable(lease.stream(), cause);
+    } catch (ClientException e) {
+      if (!options.goesOn()) {
+        throw e;
+      }
+      handler.onWarning(lease.stream(), textOf(e), null);
+    }
+  }
+
+  private Result attempt(Claim claim, Lease lease) throws ClientException {
+    Result result = Result.FAILED;
+    try {
+      result = handle(claim, lease);
+      listener.onHandlerEnd(result == Result.DONE_AND_STOP);
+    } catch (Throwable e) {
+      // a handler that was told to stop may do so by throwing
+      if (thread.stopReason() == null || e instanceof Error) {
+        boolean endsWork = !options.goesOn() || e instanceof Error;
+        listener.onHandlerEnd(endsWork);
+        fail(lease, textOf(e));
+        if (e instanceof InterruptedException || e.getCause() instanceof InterruptedException) {
+          Thread.currentThread().interrupt(); // the handler has consumed it; it ends the next claim
+        }
+        if (endsWork) {
+          throw e;
+        }
+        handler.onWarning(claim.stream(), "attempt " + claim.attempt() + " has failed", e);
+        return Result.FAILED;
+      }
+    }
+    Stop stop = thread.stopReason();
+    if (stop == Stop.DRAINED) {
+      handler.onWarning(
+          claim.stream(), "stopped before the page was done; it will run again", null);
+      release(lease);
+    } else if (stop == Stop.TIME_LIMIT) {
+      fail(lease, "the time limit has ended the work");
+    } else if (stop == null && result == Result.FAILED) {
+      fail(lease, handler.causeOfFailure(claim));
+    } else if (stop == null) {
+      store(claim, lease);
+    }
+    return result;
+  }
+
+  private Result handle(Claim claim, Lease lease) throws ClientException {
+    List<Future<?>> tasks = new ArrayList<>();
+    try {
+      long third = options.claims().lease().toNanos() / 3;
+      AtomicBoolean hasWarned = new AtomicBoolean();
+      tasks.add(
+          timers.scheduleWithFixedDelay(() -> renew(lease, hasWarned), third, third, NANOSECONDS));
+      Duration limit = options.timeLimit();
+      if (limit != null) {
+        String why = "attempt " + claim.attempt() + " has reached the time limit, and is stopped";
+        tasks.add(
+            timers.schedule(
+                () -> stop(lease, Stop.TIME_LIMIT, why), NANOSECONDS.convert(limit), NANOSECONDS));
+      }
+      return requireNonNull(handler.handle(claim));
+    } finally {
+      thread.beginReport();
+      tasks.forEach(task -> task.cancel(true));
+    }
+  }
+
+  private void renew(Lease lease, AtomicBoolean hasWarned) {
+    try {
+      if (thread.stopReason() != Stop.LEASE_LOST && !lease.renew()) {
+        stop(
+            lease,
+            Stop.LEASE_LOST,
+            "the lease is lost, so the work is stopped; the reader has moved, or another worker"
+                + " gets the page");
+      }
+    } catch (ClientException e) {
+      if (thread.isHandling(lease) && !hasWarned.getAndSet(true)) {
+        handler.onWarning(lease.stream(), "the lease was not renewed: " + textOf(e), null);
+      }
+    }
+  }
+
+  private void stop(Lease lease, Stop reason, String warning) {
+    if (thread.stopHandler(lease, reason)) {
+      handler.onWarning(lease.stream(), warning, null);
+    }
+  }
+
+  private void store(Claim claim, Lease lease) throws ClientException {
+    try {
+      new NamedStream(retries, claim.stream())
+          .move(reader, claim.from(), claim.page().nextOffset());
+    } catch (ClientException e) {
+      String text = "the position was not stored: " + textOf(e);
+      if (e instanceof ProblemException refused && NamedStream.isConflict(refused)) {
+        handler.onConflict(claim, refused);
+      } else if (thread.isCutShort()) {
+        handler.onWarning(claim.stream(), text, null);
+      } else if (options.goesOn() && concernsOneRequest(e)) {
+        handler.onWarning(claim.stream(), text, null);
+        fail(lease, text);
+      } else {
+        throw e;
+      }
+    }
+  }
+
+  /** Returns whether other streams may go on. The next claim fails if the cause is a wider one. */
+  private static boolean concernsOneRequest(ClientException failure) {
+    ClientException last =
+        failure.getCause() instanceof ClientException repetition ? repetition : failure;
+    return last instanceof BadAnswerException || Set.of(409, 500, 507).contains(last.status());
+  }
+
+  private void fail(Lease lease, String error) {
+    try {
+      lease.fail(error, options.growingPauses() ? null : options.claims().lease());
+    } catch (ClientException e) {
+      handler.onWarning(lease.stream(), "the failure was not reported: " + textOf(e), null);
+    }
+  }
+
+  private void release(Lease lease) {
+    try {
+      lease.release();
+    } catch (ClientException e) {
+      handler.onWarning(lease.stream(), "the page was not released: " + textOf(e), null);
+    }
+  }
+
+  private static String textOf(Throwable failure) {
+    return failure instanceof ProblemException refused
+        ? requireNonNullElse(refused.problem().detail(), refused.problem().title())
+        : failure instanceof ClientException
+            ? String.valueOf(failure.getMessage())
+            : failure.toString();
+  }
+}

@@ -198,7 +198,17 @@ public final class ExportCommand extends ReplogCommand {
       }
       if (compacted == null || wanted >= compacted.wholeFrom()) {
         long first = last != null || from != null ? wanted : start(client, view);
-        return export(client, view, first, Freshness.committed(view), last, sink);
+        long position = sink.position();
+        try {
+          return export(client, view, first, Freshness.committed(view), last, sink);
+        } catch (ProblemException e) {
+          // a step of compaction may have overtaken the export, which then needs the kept files
+          boolean isGone = e.problem().status() == 410 && !isAcceptedGap(e);
+          compacted = isGone ? CompactedExport.of(client, sink, err()) : null;
+          if (compacted == null || first >= compacted.wholeFrom() || !sink.discardFrom(position)) {
+            throw e;
+          }
+        }
       }
       if (existing != null) {
         if (from != null && from != existing.beginning()) {

@@ -267,6 +267,16 @@ class CompactedBackupTest {
     assertImportIsEqual();
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"/hash/", "/messages?from"})
+  void anExportRenewsItsFileIfAStepOvertakesItsContinuation(String route) throws Exception {
+    export(0);
+    load(1);
+
+    assertThat(exportWithStepBefore(route, 0, file.toString())).contains("Compaction has passed");
+    assertImportIsEqual();
+  }
+
   @Test
   void anImportWarnsWhileTheTargetMayTakeAStep() {
     export(0);
@@ -466,6 +476,7 @@ class CompactedBackupTest {
           if (exchange.getRequestURI().toString().startsWith(route) && catalog.equals(before)) {
             load(2);
             compact(false);
+            report(source, source.node.log().lastSequence());
           }
           var call =
               (HttpURLConnection)

@@ -6,6 +6,7 @@ import io.replog.client.Read;
 import io.replog.client.ReplogClient;
 import io.replog.client.Worker;
 import java.lang.management.ManagementFactory;
+import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.Jedis;
 import redis.clients.jedis.StreamEntryID;
 import redis.clients.jedis.params.XReadParams;
@@ -38,27 +39,28 @@ void main(String[] args) throws Exception {
     String call = words[1];
     int callers = Integer.parseInt(words[2]);
     if (call.equals("work") || call.equals("queue")) {
-      work(callers, words[4]);
+      IO.println(work(callers, words[4]));
       continue;
     }
     List<Call> calls = new ArrayList<>();
     for (int i = 0; i < callers; i++) {
       calls.add(words[0].equals("replog") ? ofReplog(call, i, words[4]) : ofRedis(call, i, words[4]));
     }
-    measure(() -> repeat(calls, Double.parseDouble(words[3])) * (call.equals("messages") ? MESSAGES : 1));
+    String figures = measure(() -> repeat(calls, Double.parseDouble(words[3])) * (call.equals("messages") ? MESSAGES : 1));
     followers.forEach(follower -> follower.cancel(true));
     followers.clear();
     connections.forEach(Jedis::close);
     connections.clear();
+    IO.println(figures);
   }
   client.close();
 }
 
-void measure(Callable<Long> run) throws Exception {
+String measure(Callable<Long> run) throws Exception {
   long beganNanos = System.nanoTime();
   long cpuNanos = process.getProcessCpuTime();
   long count = run.call();
-  IO.println(count * 1e9 / (System.nanoTime() - beganNanos) + " " + (process.getProcessCpuTime() - cpuNanos) / 1e3 / count);
+  return count * 1e9 / (System.nanoTime() - beganNanos) + " " + (process.getProcessCpuTime() - cpuNanos) / 1e3 / count;
 }
 
 long repeat(List<Call> calls, double seconds) throws Exception {
@@ -79,7 +81,7 @@ long repeat(List<Call> calls, double seconds) throws Exception {
 }
 
 /** Leaves the end of the worker out of the time, because the worker lets its last claim wait. */
-void work(int concurrency, String prefix) throws Exception {
+String work(int concurrency, String prefix) throws Exception {
   var options = Worker.Options.DEFAULT.withConcurrency(concurrency).withClaims(Claim.Options.DEFAULT.withLimit(1));
   var unhandled = new CountDownLatch(JOBS);
   Worker worker = client.worker("bench", prefix, options, _ -> {
@@ -90,7 +92,7 @@ void work(int concurrency, String prefix) throws Exception {
     worker.run();
     return null;
   });
-  measure(() -> {
+  String figures = measure(() -> {
     threads.execute(run);
     while (!unhandled.await(1, TimeUnit.SECONDS) || client.pools().show("bench", prefix).value().appends() > 0) {
       if (run.isDone()) {
@@ -101,6 +103,7 @@ void work(int concurrency, String prefix) throws Exception {
   });
   worker.drain(Duration.ZERO);
   run.get();
+  return figures;
 }
 
 Call ofReplog(String call, int caller, String prefix) {
@@ -160,7 +163,7 @@ Call ofRedis(String call, int caller, String prefix) {
 }
 
 Jedis connect() {
-  var redis = new Jedis("127.0.0.1", redisPort, 60_000);
+  var redis = new Jedis("127.0.0.1", redisPort, DefaultJedisClientConfig.builder().serverDefaultProtocol().timeoutMillis(60_000).build());
   redis.ping();
   connections.add(redis);
   return redis;

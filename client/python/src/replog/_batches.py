@@ -18,6 +18,7 @@ from ._json import Encoder, value_encoder
 from ._pages import JSON, path_of
 from ._runtime import finish
 from ._threads import start_thread
+from ._writes import Content
 
 _BYTES = bytes, bytearray, memoryview
 WAIT_AFTER_INTERRUPTION = 2
@@ -47,13 +48,13 @@ class _Target:
         elif self._is_json and self._type:
             raise TypeError("a producer of JSON takes no bytes")
         else:
-            part, self._type = _streams.encode(value, self._type, None)
+            part, self._type, _ = _streams.encode(value, self._type, self._to_json)
             self._is_json = False
         return part
 
     async def append(self, parts: list[bytes], limit: TimeLimit) -> None:
         if body := b"[%b]" % b",".join(parts) if self._is_json else b"".join(parts):
-            content = body, self._type or JSON
+            content = Content(body, self._type or JSON)
             self._last = await _streams.append_batch(
                 self._cluster, self._name, content, self._settings, self._last, limit
             )

@@ -1,4 +1,4 @@
-"""Tells whether the calling code may wait for a producer."""
+"""Tells whether the calling code may wait for a producer, or for a shared request."""
 
 import inspect
 import logging
@@ -6,7 +6,7 @@ import threading
 from contextvars import ContextVar
 
 is_in_sender = ContextVar("is_in_sender", default=False)
-"""Is true in a producer's sender, and in the token function and the logging handlers that the sender calls."""
+"""Is true in the sender of a producer or a shared request, and in the token function and the handlers that it calls."""
 
 # A logging handler may send to a producer. Each request of that producer would then cause a record, and so the next
 # request. The sender would also wait for the handler's lock, while the handler waits for the sender.

@@ -22,14 +22,15 @@ from ._credentials import read_authority, read_token
 from ._errors import ReplogError
 from ._follow import AsyncFollower, Follower, Streams
 from ._history import HistoryPage, Read
-from ._json import Encoder
+from ._json import Encoder, value_encoder
 from ._pages import Page
 from ._producers import Key
 from ._runtime import Asyncio, Blocking, Runtime, finish, iterate
 from ._streams import Create
+from ._ticker import TICK
 from ._transport import Transport
 from ._watch import AsyncWatcher, Watcher
-from ._work import TICK, Job, Worker, is_in_handler
+from ._work import Job, Options, Worker, is_in_handler
 
 _LONGEST_GRACE = 1e9  # an infinite end would mean that no drain has begun
 
@@ -45,6 +46,7 @@ class _Client:
         ca_file: str | os.PathLike[str] | None = None,
         patience: float = 120,
         encoder: Encoder | type[json.JSONEncoder] | None = None,
+        share_requests: bool = True,
     ) -> None:
         """Opens no connection yet.
 
@@ -53,6 +55,8 @@ class _Client:
         ca_file: the only authority to trust, as PEM. By default REPLOG_TLS_CA_FILE, or the public authorities.
         patience: how long a call is repeated after its first failure, or after a write that may be stored has left.
         encoder: converts a value that JSON lacks, such as a datetime, like `default` of json.dumps.
+        share_requests: concurrent appends, and the finishes of workers, share requests to /v1/writes. Turn it off
+            if a mock or a tracer must see a request for each call.
 
         Each call takes a `deadline`: the seconds that it may take in all.
         """
@@ -65,10 +69,11 @@ class _Client:
         # the process may change its directory before it reads the file again
         read_trust = partial(read_authority, os.path.abspath(ca_file)) if ca_file else httpx.create_ssl_context
         transport = Transport(self._new_runtime(), nodes, authority, read_trust)
-        self._cluster = Cluster(transport, nodes, token, patience)
+        self._cluster = Cluster(transport, nodes, token, patience, share_requests)
         if isinstance(encoder, type) and issubclass(encoder, json.JSONEncoder):
             encoder = encoder().default
         self._encoder = cast(Encoder | None, encoder)
+        self._to_json = value_encoder(self._encoder)
         self._end_of_grace = math.inf
         self._workers: set[tuple[int, int]] = set()
 
@@ -95,16 +100,8 @@ class _Client:
             raise ValueError("grace must be a number of seconds")
         self._end_of_grace = min(self._end_of_grace, time.monotonic() + min(grace, _LONGEST_GRACE))
 
-    async def _work(
-        self,
-        reader: str,
-        prefix: str,
-        handler: Callable[[Job], object],
-        lease: float,
-        limit: int,
-        time_limit: float | None,
-    ) -> None:
-        worker = Worker(self._cluster, reader, prefix, handler, lease, limit, time_limit, lambda: self._end_of_grace)
+    async def _work(self, reader: str, prefix: str, handler: Callable[[Job], object], options: Options) -> None:
+        worker = Worker(self._cluster, reader, prefix, handler, options, lambda: self._end_of_grace)
         self._workers.add(key := (os.getpid(), id(worker)))
         try:
             await worker.run()
@@ -187,7 +184,7 @@ class Client(_Client):
         content_type: the stream's type, if it is neither JSON nor application/octet-stream.
         """
         settings = _streams.settings_of(create)
-        content = _streams.encode(value, content_type or (settings or {}).get("content_type"), self._encoder)
+        content = _streams.encode(value, content_type or (settings or {}).get("content_type"), self._to_json)
         return finish(_streams.append(self._cluster, name, content, at, key, settings, deadline))
 
     def append_all(
@@ -201,7 +198,7 @@ class Client(_Client):
         deadline: float | None = None,
     ) -> str:
         """Like append, for several JSON values. The stream gets all of them or none."""
-        content, settings = _streams.encode_all(values, self._encoder), _streams.settings_of(create)
+        content, settings = _streams.encode_all(values, self._to_json), _streams.settings_of(create)
         return finish(_streams.append(self._cluster, name, content, at, key, settings, deadline))
 
     def producer(self, name: str, *, create: Create = False, content_type: str | None = None) -> Producer:
@@ -249,6 +246,7 @@ class Client(_Client):
         lease: float = 30,
         limit: int = 1,
         time_limit: float | None = None,
+        concurrency: int = 1,
     ) -> None:
         """Handles the appends of all streams under a prefix, with the reader's other workers, until `drain`.
 
@@ -257,10 +255,11 @@ class Client(_Client):
         lease: how long the job of a dead worker waits.
         limit: the most appends in a job.
         time_limit: after this time the handler is told to stop, and the job has failed.
+        concurrency: the most jobs at once, each of another stream. Above 1, the handler runs on that many threads.
         """
         if inspect.iscoroutinefunction(handler):
             raise TypeError("an async handler needs replog.AsyncClient")
-        finish(self._work(reader, prefix, handler, lease, limit, time_limit))
+        finish(self._work(reader, prefix, handler, Options(lease, limit, time_limit, concurrency)))
 
     def drain(self, grace: float = 25) -> None:
         """Makes every `work` of this client claim no more, and return. Does not wait, so a signal handler may call it.
@@ -317,7 +316,7 @@ class AsyncClient(_Client):
     ) -> str:
         """Like Client.append. The writes to one stream keep the order in which they begin to run."""
         settings = _streams.settings_of(create)
-        content = _streams.encode(value, content_type or (settings or {}).get("content_type"), self._encoder)
+        content = _streams.encode(value, content_type or (settings or {}).get("content_type"), self._to_json)
         return await _streams.append(self._cluster, name, content, at, key, settings, deadline)
 
     async def append_all(
@@ -331,7 +330,7 @@ class AsyncClient(_Client):
         deadline: float | None = None,
     ) -> str:
         """Like Client.append_all."""
-        content, settings = _streams.encode_all(values, self._encoder), _streams.settings_of(create)
+        content, settings = _streams.encode_all(values, self._to_json), _streams.settings_of(create)
         return await _streams.append(self._cluster, name, content, at, key, settings, deadline)
 
     def producer(self, name: str, *, create: Create = False, content_type: str | None = None) -> AsyncProducer:
@@ -367,9 +366,10 @@ class AsyncClient(_Client):
         lease: float = 30,
         limit: int = 1,
         time_limit: float | None = None,
+        concurrency: int = 1,
     ) -> None:
-        """Like Client.work. A handler that must stop is cancelled."""
-        await self._work(reader, prefix, handler, lease, limit, time_limit)
+        """Like Client.work. Each handler runs as a task, which is cancelled if the handler must stop."""
+        await self._work(reader, prefix, handler, Options(lease, limit, time_limit, concurrency))
 
     def drain(self, grace: float = 25) -> Drain:
         """Like Client.drain. An `await` of the result, outside a handler, waits until every `work` has returned."""

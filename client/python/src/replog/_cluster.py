@@ -3,11 +3,11 @@
 import asyncio
 import math
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Mapping
+from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from functools import partial
-from typing import Any
+from typing import Any, cast
 
 import httpx
 
@@ -32,7 +32,9 @@ from ._outages import Outages
 from ._outcomes import Failure, refusal, unreadable
 from ._runtime import Interrupted
 from ._seen import SeenStreams
+from ._sharing import Pool, Seat
 from ._transport import Transport
+from ._writes import Result, body_of, results_of
 
 Token = str | Callable[[], str | Awaitable[str]]
 
@@ -41,6 +43,7 @@ EXIT_SECONDS = 20
 
 _LANE_WIDTH = 32
 _TIME_AFTER_CLOSE = 2
+_TIME_WITHOUT_SHARING = 60
 _LEAST_PATIENCE_IN_QUEUE = 1  # so that one lost response does not fail the calls behind it
 
 
@@ -82,6 +85,8 @@ class Request:
     headers: Mapping[str, str | None] = field(default_factory=dict)
     body: bytes | None = None
     stream: str | None = None  # for the errors
+    write: bytes | None = None  # the same for a shared request; its `parse` gets only a status and the offset's header
+    linger: float = 0  # how long the write may wait for other writes that the caller expects
     is_write: bool = False
     is_repeatable: bool = True  # also after an attempt that may have succeeded
     is_in_doubt: bool = False  # an attempt of the call may have succeeded
@@ -114,7 +119,9 @@ def until(deadline: float | None) -> float:
 class Cluster:
     """A node that serves a call comes first for the next ones, and a silent node comes last. Threads may share it."""
 
-    def __init__(self, transport: Transport, urls: list[str], token: Token | None, patience: float) -> None:
+    def __init__(
+        self, transport: Transport, urls: list[str], token: Token | None, patience: float, shares_requests: bool
+    ) -> None:
         self.transport = transport
         self.runtime = transport.runtime
         self.patience = patience
@@ -126,6 +133,7 @@ class Cluster:
         self._has_been_served = False
         self._outages = Outages()
         self._membership = Membership()
+        self._shares_from = dict.fromkeys(urls, -math.inf if shares_requests else math.inf)  # a time for each URL
 
     @property
     def is_closed(self) -> bool:
@@ -231,7 +239,10 @@ class Cluster:
         cause: ReplogError | None = None
         while True:
             self._check_time(request, cause)
-            result = await self._attempt_in_lane(url := urls[node], request, parse)
+            if request.write and self._may_share(url := urls[node], request):
+                result = await self._attempt_in_pool(url, request, request.write, parse)
+            else:
+                result = await self._attempt_in_lane(url := urls[node], request, parse)
             if not isinstance(result, Failure):
                 self._put_first(url)
                 self._has_reached_node, self._has_been_served = True, True
@@ -270,7 +281,8 @@ class Cluster:
                 raise cause
 
     def _put_first(self, url: str) -> None:
-        self._urls = sorted(self._urls, key=lambda other: other != url)
+        if self._urls[0] != url:
+            self._urls = sorted(self._urls, key=lambda other: other != url)
 
     def put_last(self, url: str) -> None:
         self._urls = sorted(self._urls, key=lambda other: other == url)
@@ -299,6 +311,54 @@ class Cluster:
             return len(self._urls) > 1
         return isinstance(failure.error, UnavailableError) or (failure.error.status == 500 and request.is_endless)
 
+    def _may_share(self, url: str, request: Request) -> bool:
+        """A repetition in doubt must leave within its patience, and each caller gets its own error of the token."""
+        has_token = self._token is not None or not self._token_source
+        return has_token and not request.doubt and time.monotonic() >= self._shares_from[url]
+
+    async def _attempt_in_pool[T](
+        self, url: str, request: Request, write: bytes, parse: Callable[[httpx.Response], T]
+    ) -> T | Failure:
+        """Sends the attempt in a shared request if it has company, and otherwise alone."""
+        kind = url, request.lane, request.outlives_close
+        pool = self.transport.pool(kind, lambda: Pool(self.runtime, partial(self._send_writes, *kind), _crash))
+        seat: Seat[Result | Failure] = Seat(write, request.until, request.linger, self.runtime.alarm())
+        stopwatch = Stopwatch()
+        try:
+            await pool.ride(seat)
+            if seat.is_unanswered():  # the deadline has passed
+                answer: Result | Failure | None = Failure(UnavailableError(self._silence(url)), is_unknown=True)
+            elif (answer := seat.answer) is None:
+                return await self._attempt_in_lane(url, request, parse)
+        finally:
+            pool.leave(seat)
+            if seat.is_unanswered() and request.lane:
+                self.put_last(url)
+        if isinstance(answer, Failure):
+            result: T | Failure = answer.for_stream(request.stream)
+        else:
+            result = self._judge(url, request, cast("httpx.Response", answer), parse)
+        _note_doubt(request, result, stopwatch)
+        _note_at_gates(request, result)
+        return result
+
+    async def _send_writes(
+        self, url: str, lane: str | None, outlives_close: bool, writes: list[bytes], end: float
+    ) -> Sequence[Result | Failure | None]:
+        """Returns None for each write if the request has stored nothing, and single requests may fare better."""
+        request = Request("POST", "/v1/writes", {}, {"Content-Type": "application/json"}, body_of(writes), until=end)
+        request.lane, request.outlives_close, request.wraps_token_failure = lane, outlives_close, True
+        try:
+            result = await self._attempt(url, request, lambda response: results_of(response.content, len(writes)))
+        except ReplogError:  # it has not left, and each call meets the cause by itself
+            return [None] * len(writes)
+        if not isinstance(result, Failure):
+            return result
+        if result.is_unknown or isinstance(result.error, UnavailableError) or result.error.status == 401:
+            return [result] * len(writes)
+        self._shares_from[url] = time.monotonic() + _TIME_WITHOUT_SHARING  # an older node or a proxy refuses the route
+        return [None] * len(writes)
+
     async def _attempt_in_lane[T](
         self, url: str, request: Request, parse: Callable[[httpx.Response], T]
     ) -> T | Failure:
@@ -307,8 +367,7 @@ class Cluster:
             return await self._attempt(url, request, parse)
         async with self.queue(request, request.lane, _LANE_WIDTH):
             result = await self._attempt(url, request, parse)
-            for gate in request.gates:
-                gate.note(is_failing=isinstance(result, Failure) and isinstance(result.error, UnavailableError))
+            _note_at_gates(request, result)
             return result
 
     async def _attempt[T](self, url: str, request: Request, parse: Callable[[httpx.Response], T]) -> T | Failure:
@@ -322,8 +381,7 @@ class Cluster:
             raise named(UnavailableError, "the patience has ended", request.stream)
         stopwatch = Stopwatch()
         result = await self._exchange(url, request, headers, parse)
-        if isinstance(result, Failure) and result.is_unknown and request.is_write:
-            request.is_in_doubt, request.doubt = True, request.doubt or stopwatch
+        _note_doubt(request, result, stopwatch)
         return result
 
     async def _exchange[T](
@@ -336,7 +394,7 @@ class Cluster:
             response = await self.transport.exchange(
                 url, request.method, request.path, *limits, wants_events=request.wants_events, **parts
             )
-        except (ValueError, httpx.InvalidURL):  # the request's own fault
+        except ValueError, httpx.InvalidURL:  # the request's own fault
             raise
         except BaseException as error:  # also a cancellation, which is how asyncio's timeouts end a call
             is_cut_short = not isinstance(error, NoResponse) or self.is_closed or time.monotonic() >= request.until
@@ -345,11 +403,18 @@ class Cluster:
             if not isinstance(error, NoResponse):
                 raise
             clear_frames(error)
-            text = f"no response from {self.transport.describe(url)}: {error}"
-            absence = named(UnavailableError, text, request.stream)
+            absence = named(UnavailableError, f"{self._silence(url)}: {error}", request.stream)
             return Failure(absence, error.was_sent, error.was_sent, is_untrusted=error.is_untrusted)
         self._membership.note(url, response.headers.get(HEADER))
-        if not response.is_success:
+        return self._judge(url, request, response, parse)
+
+    def _silence(self, url: str) -> str:
+        return f"no response from {self.transport.describe(url)}"
+
+    def _judge[T](
+        self, url: str, request: Request, response: httpx.Response, parse: Callable[[httpx.Response], T]
+    ) -> T | Failure:
+        if not 200 <= response.status_code < 300:
             return refusal(self.transport.describe(url), response, request.stream, request.method == "HEAD")
         try:
             return parse(response)
@@ -383,6 +448,24 @@ def pause_after(mishaps: int) -> float:
 def no_content(response: httpx.Response) -> None:
     if response.status_code != 204:
         raise ValueError("a node answers 204")
+
+
+def _note_doubt(request: Request, result: object, stopwatch: Stopwatch) -> None:
+    if isinstance(result, Failure) and result.is_unknown and request.is_write:
+        request.is_in_doubt, request.doubt = True, request.doubt or stopwatch
+
+
+def _note_at_gates(request: Request, result: object) -> None:
+    for gate in request.gates:
+        gate.note(is_failing=isinstance(result, Failure) and isinstance(result.error, UnavailableError))
+
+
+def _crash(cause: BaseException) -> Result | Failure:
+    """A cancelled sender has lost its response. Any other exception, such as that of a mock, ends the calls."""
+    kind = ReplogError if isinstance(cause, Exception) else UnavailableError
+    error = kind(f"a shared request has failed: {describe(cause)}")
+    error.__cause__ = cause
+    return Failure(error, is_unknown=True)
 
 
 def _next_node(node: int, ready: list[float], now: float) -> int:

@@ -8,6 +8,7 @@ from typing import Any
 from ._errors import describe
 
 Encoder = Callable[[Any], object]
+ToJson = Callable[[object], bytes]
 
 UNDECODABLE = "undecodable"
 """The member in which a page has the cause, if Python cannot decode its `messages`."""
@@ -16,27 +17,25 @@ _SCALARS = frozenset({str, int, float, bool, type(None)})
 _STRING_OR_BRACKET = re.compile(rb'"[^"\\]*(?:\\.[^"\\]*)*"|[\[\]{}]')
 
 
-def to_json(value: object, encoder: Encoder | None = None) -> bytes:
+def to_json(value: object) -> bytes:
     """Writes half a surrogate pair as an escape, because UTF-8 cannot encode it."""
-    text = json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=encoder)
+    text = json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
     return text.encode(errors="backslashreplace")
 
 
-def values_to_json(values: list[object], encoder: Encoder | None) -> bytes:
-    data = to_json(values, encoder or _refuse)
-    json.loads(data, object_pairs_hook=_require_distinct_keys)
-    return data
-
-
-def value_encoder(encoder: Encoder | None) -> Callable[[object], bytes]:
-    """Returns a function that converts one value like values_to_json, but is several times as fast for small ones."""
+def value_encoder(encoder: Encoder | None) -> ToJson:
+    """Returns a function that converts a user's value, and refuses a dict whose keys are not distinct in JSON."""
     default = encoder or _refuse
     encode = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"), default=default).encode
     check = json.JSONDecoder(object_pairs_hook=_require_distinct_keys).decode
 
     def convert(value: object) -> bytes:
         text = encode(value)
-        if not _has_only_text_keys(value):
+        try:
+            is_plain = _has_only_text_keys(value)
+        except RecursionError:  # the json module can go deeper
+            is_plain = False
+        if not is_plain:
             check(text)
         try:
             return text.encode()

@@ -3,14 +3,26 @@
 import json
 import re
 import time
+from collections.abc import Mapping
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from email.utils import mktime_tz, parsedate_tz
-from typing import Any
-
-import httpx
+from typing import Any, Protocol
 
 from ._errors import ReplogError, StreamClosedError, UnavailableError, error_of, is_from_node, named, text_of
+
+
+class Reply(Protocol):
+    """A response, or one result of a shared request."""
+
+    @property
+    def status_code(self) -> int: ...
+
+    @property
+    def headers(self) -> Mapping[str, str]: ...
+
+    @property
+    def content(self) -> bytes: ...
 
 
 @dataclass
@@ -21,8 +33,14 @@ class Failure:
     retry_after: float = 0
     is_untrusted: bool = False  # the client has rejected the node's certificate
 
+    def for_stream(self, stream: str | None) -> Failure:
+        """Returns one caller's copy of the failure of a shared request."""
+        error = named(type(self.error), str(self.error), stream, dict(self.error.problem))
+        error.__cause__ = self.error.__cause__
+        return replace(self, error=error)
 
-def refusal(sender: str, response: httpx.Response, stream: str | None, is_head: bool) -> Failure:
+
+def refusal(sender: str, response: Reply, stream: str | None, is_head: bool) -> Failure:
     """Judges a response whose status is not 2xx. Only a node's own problem says something about a stream."""
     status = response.status_code
     problem = {**_problem(response), "status": status}
@@ -38,7 +56,7 @@ def refusal(sender: str, response: httpx.Response, stream: str | None, is_head: 
     return Failure(error, True, is_unknown, _seconds(response.headers.get("Retry-After", "")))
 
 
-def unreadable(sender: str, response: httpx.Response, stream: str | None, cause: Exception) -> Failure:
+def unreadable(sender: str, response: Reply, stream: str | None, cause: Exception) -> Failure:
     """Judges a response of 2xx that lacks what a node would send."""
     is_json = "json" in response.headers.get("Content-Type", "")
     if is_json and not is_framed(response) and isinstance(cause, json.JSONDecodeError | UnicodeDecodeError):
@@ -47,12 +65,12 @@ def unreadable(sender: str, response: httpx.Response, stream: str | None, cause:
     return Failure(named(ReplogError, text, stream), is_unknown=True)
 
 
-def is_framed(response: httpx.Response) -> bool:
+def is_framed(response: Reply) -> bool:
     """A body without a length or chunks ends with its connection, so it does not show whether it was cut."""
     return "Content-Length" in response.headers or "Transfer-Encoding" in response.headers
 
 
-def _problem(response: httpx.Response) -> dict[str, Any]:
+def _problem(response: Reply) -> dict[str, Any]:
     if response.headers.get("Content-Type", "").lower().startswith("application/problem+json"):
         with suppress(ValueError, RecursionError):  # no node has written it
             if isinstance(problem := json.loads(response.content), dict):

@@ -2,6 +2,7 @@ import base64
 import json
 from collections.abc import Mapping
 from dataclasses import dataclass
+from functools import lru_cache
 from typing import Any, Final
 from urllib.parse import quote
 
@@ -52,6 +53,7 @@ async def poll(
     return pages
 
 
+@lru_cache(maxsize=1024)
 def path_of(name: str) -> str:
     # httpx would resolve these segments, and so reach another stream
     if {"", ".", ".."} & set(name.split("/")):

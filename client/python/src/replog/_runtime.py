@@ -5,8 +5,10 @@ so `finish` runs them to their end without an event loop. Each `until` is a time
 """
 
 import asyncio
+import contextvars
 import importlib
 import inspect
+import math
 import os
 import selectors
 import socket
@@ -37,6 +39,9 @@ class Alarm(Protocol):
 
     def ring(self) -> None:
         """Any thread and any signal handler may call this."""
+
+    def wake(self) -> None:
+        """Like ring, but faster. With an event loop, only a task of the alarm's loop may call this."""
 
     async def wait(self, until: float) -> None: ...
 
@@ -78,8 +83,11 @@ class Runtime(Protocol):
     def begin(self, function: Callable[[], Any]) -> tuple[Awaitable[object], Callable[[], object]]:
         """Like call. Also returns a function that interrupts the call, where that is possible."""
 
-    def spawn(self, work: Coroutine[Any, Any, None]) -> Callable[[], object]:
-        """Runs a coroutine in the background. Returns a function that cancels it, where that is possible."""
+    def spawn[*A](self, name: str, work: Callable[[*A], Coroutine[Any, Any, None]], *args: *A) -> Callable[[], object]:
+        """Runs a coroutine in the background. Returns a function that cancels it, where that is possible.
+
+        A task begins at once, so its `finally` blocks also run after an early cancellation.
+        """
 
 
 class _ThreadAlarm:
@@ -92,6 +100,8 @@ class _ThreadAlarm:
         self.has_rung = True
         with suppress(RuntimeError):  # it has rung before
             self._lock.release()
+
+    wake = ring
 
     async def wait(self, until: float) -> None:
         while not self.has_rung and (left := until - time.monotonic()) > 0:
@@ -151,8 +161,9 @@ class Blocking:
     def begin(self, function: Callable[[], Any]) -> tuple[Awaitable[object], Callable[[], object]]:
         return self.call(function), lambda: None
 
-    def spawn(self, work: Coroutine[Any, Any, None]) -> Callable[[], object]:
-        start_thread("replog-lease", lambda: finish(work))
+    def spawn[*A](self, name: str, work: Callable[[*A], Coroutine[Any, Any, None]], *args: *A) -> Callable[[], object]:
+        context = contextvars.copy_context()
+        start_thread(name, lambda: context.run(finish, work(*args)))
         return lambda: None
 
 
@@ -173,15 +184,32 @@ class _LoopAlarm:
     def __init__(self) -> None:
         self.has_rung = False
         self.future: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        self._waiter: asyncio.Future[None] | None = None  # a task's cancellation also cancels this future
 
     def ring(self) -> None:
         self.has_rung = True
         with suppress(RuntimeError):  # the loop is closed
-            self.future.get_loop().call_soon_threadsafe(self.future.cancel)
+            self.future.get_loop().call_soon_threadsafe(self.wake)
+
+    def wake(self) -> None:
+        self.has_rung = True
+        self.future.cancel()
+        self._end_wait()
 
     async def wait(self, until: float) -> None:
+        loop = self.future.get_loop()
         while not self.has_rung and (left := until - time.monotonic()) > 0:
-            await asyncio.wait([self.future], timeout=min(left, _LONGEST_WAIT))
+            self._waiter = loop.create_future()
+            timer = loop.call_later(min(left, _LONGEST_WAIT), self._end_wait) if left < math.inf else None
+            try:
+                await self._waiter
+            finally:
+                if timer:
+                    timer.cancel()
+
+    def _end_wait(self) -> None:
+        if self._waiter and not self._waiter.done():
+            self._waiter.set_result(None)
 
 
 class _LoopDialer:
@@ -267,11 +295,11 @@ class Asyncio:
 
         return result(), task.cancel
 
-    def spawn(self, work: Coroutine[Any, Any, None]) -> Callable[[], object]:
-        task = asyncio.create_task(work)
+    def spawn[*A](self, name: str, work: Callable[[*A], Coroutine[Any, Any, None]], *args: *A) -> Callable[[], object]:
+        task = asyncio.Task(work(*args), loop=asyncio.get_running_loop(), name=name, eager_start=True)
         self._tasks.add(task)
         task.add_done_callback(self._tasks.discard)
-        return task.cancel
+        return lambda: task.cancelling() or task.cancel()  # a second cancellation would end its cleanup
 
 
 async def _within[T](operation: Awaitable[T], until: float, alarm: Alarm) -> T:

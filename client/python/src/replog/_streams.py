@@ -25,10 +25,11 @@ from ._errors import (
     named,
 )
 from ._history import read_history
-from ._json import Encoder, decode, values_to_json
+from ._json import ToJson, decode
 from ._outcomes import is_framed
 from ._pages import BEGINNING, JSON, NOW, Page, page_of, path_of, poll
 from ._producers import Key, Producer, producer_of_key
+from ._writes import Content, Result, append_write, creation_write
 
 
 class StreamSettings(TypedDict, total=False):
@@ -126,40 +127,39 @@ def require_type(settings: StreamSettings | None, content_type: str) -> None:
         raise TypeError(f"create names the type {named_type}, but the data is {content_type}")
 
 
-def encode(value: object, content_type: str | None, encoder: Encoder | None) -> tuple[bytes, str]:
-    """Returns the body of an append, and its type."""
+def encode(value: object, content_type: str | None, to_json: ToJson) -> Content:
     if isinstance(value, bytes | bytearray | memoryview):
-        return bytes(value), content_type or "application/octet-stream"
+        return Content(bytes(value), content_type or "application/octet-stream")
     if content_type is None or is_json(content_type):
-        return values_to_json([value], encoder), JSON
+        return Content(to_json([value]), JSON, True)
     if isinstance(value, str):
-        return value.encode(), content_type
+        return Content(value.encode(), content_type)
     raise TypeError(f"a stream of {content_type} takes bytes or a string")
 
 
-def encode_all(values: Iterable[object], encoder: Encoder | None) -> tuple[bytes, str]:
+def encode_all(values: Iterable[object], to_json: ToJson) -> Content:
     if isinstance(values, str | bytes | bytearray | memoryview | Mapping):
         raise TypeError(f"append_all takes several values, such as a list, not one {type(values).__name__}; use append")
-    return values_to_json(list(values), encoder), JSON
+    return Content(to_json(list(values)), JSON, True)
 
 
 async def append(
     cluster: Cluster,
     name: str,
-    content: tuple[bytes, str],
+    content: Content,
     at: str | None,
     key: Key | None,
     settings: StreamSettings | None,
     deadline: float | None,
 ) -> str:
     checked_at(at)
-    require_type(settings, content[1])
+    require_type(settings, content.type)
     producer = None if key is None or key is False else producer_of_key(key, name)
     request = _request("POST", name, until(deadline), is_write=True)
-    request.body, request.headers = content[0], {"Content-Type": content[1], "If-Match": at}
+    request.body, request.headers = content.body, {"Content-Type": content.type, "If-Match": at}
     async with turn(cluster, name, request):
         await await_producers(cluster, name, request.until)
-        response = await _send_once(cluster, name, request, content[1], producer, settings)
+        response = await _send_once(cluster, name, request, content, producer, settings)
     if at and response.status_code == 204:
         # A duplicate gets the stream's end. A caller that went on from there would overlook the appends of others.
         return at if producer else await _offset_after_append(cluster, name, at, request.until)
@@ -169,7 +169,7 @@ async def append(
 async def append_batch(
     cluster: Cluster,
     name: str,
-    content: tuple[bytes, str],
+    content: Content,
     settings: StreamSettings | None,
     last: Batch | None,
     limit: TimeLimit,
@@ -183,9 +183,9 @@ async def append_batch(
         query = {"offset": batch.offset, "replog-receipt": batch.receipt}
         return cluster.send(_request("GET", name, math.inf, query=query, limit=limit), _with_offset)
 
-    request = _request("POST", name, math.inf, body=content[0], is_write=True, limit=limit)
-    request.headers, continuity = {"Content-Type": content[1]}, Continuity(name, last, read_at)
-    await _send_once(cluster, name, request, content[1], None, None if last else settings, continuity)
+    request = _request("POST", name, math.inf, body=content.body, is_write=True, limit=limit)
+    request.headers, continuity = {"Content-Type": content.type}, Continuity(name, last, read_at)
+    await _send_once(cluster, name, request, content, None, None if last else settings, continuity)
     return continuity.last
 
 
@@ -259,7 +259,7 @@ async def delete(cluster: Cluster, name: str, *, deadline: float | None = None) 
         except OutcomeUnknownError:
             if not await _is_absent(cluster, name, request.until):
                 raise
-        except (NotFoundError, GoneError):
+        except NotFoundError, GoneError:
             return
 
 
@@ -318,7 +318,7 @@ async def _send_once(
     cluster: Cluster,
     name: str,
     request: Request,
-    content_type: str,
+    content: Content,
     of_key: str | None,
     settings: StreamSettings | None,
     continuity: Continuity | None = None,
@@ -327,8 +327,10 @@ async def _send_once(
     producers = cluster.transport.producers
     with nullcontext(Producer(of_key)) if of_key else producers.lend(name, cluster.patience) as producer:
         while True:
-            if continuity:
+            if continuity:  # a producer's batch goes alone
                 await continuity.before_append(producer)
+            else:
+                request.write = append_write(name, content, request.headers["If-Match"], producer)
             numbers = {"Producer-Epoch": str(producer.epoch), "Producer-Seq": str(producer.number)}
             request.headers = {**request.headers, "Producer-Id": producer.id, **numbers}
             try:
@@ -339,7 +341,7 @@ async def _send_once(
                     raise
                 # If the stream has existed, a lost attempt may be stored in it, and a consumer may have read it.
                 if error.status == 404 and settings is not None and not (request.is_in_doubt and request.was_seen):
-                    conflict = await _create_if_absent(cluster, name, content_type, settings, request)
+                    conflict = await _create_if_absent(cluster, name, content.type, settings, request)
                     settings = None
                 elif request.is_in_doubt:
                     raise
@@ -396,8 +398,10 @@ async def _create(cluster: Cluster, name: str, content_type: str, settings: Stre
     given = {"Stream-TTL": settings.get("ttl"), **caps}
     numbers = {key: str(math.ceil(value)) for key, value in given.items() if value is not None}
     request.headers = {"Content-Type": content_type, **numbers}
+    if not request.is_write and not request.limit:  # it comes before an append
+        request.write = creation_write(name, content_type, numbers)
     response = await cluster.send(request, _with_offset)
-    if any(cap in numbers and cap not in response.headers for cap in caps):
+    if not isinstance(response, Result) and any(cap in numbers and cap not in response.headers for cap in caps):
         raise ReplogError(f"{name} exists without its caps: a proxy has dropped their headers", {}, name)
 
 

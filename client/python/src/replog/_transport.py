@@ -20,6 +20,7 @@ from ._gates import Gate
 from ._producers import Producers
 from ._proxies import proxy_for
 from ._runtime import Alarm, Runtime
+from ._sharing import Pool
 from ._socket import load_trust
 
 _IDLE_TIME = 5
@@ -54,6 +55,7 @@ class _Process:
         self.busy: set[Connection] = set()
         self.alarms: set[Alarm] = set()
         self.gates: WeakValueDictionary[Hashable, Gate] = WeakValueDictionary()
+        self.pools: WeakValueDictionary[Hashable, Pool[Any]] = WeakValueDictionary()
         self.producers = Producers()
         self.buffers: dict[str, set[ListedBuffer]] = {}  # by stream
         self.failed: dict[ListedBuffer, None] = {}  # the listed buffers that have failed, the oldest first
@@ -112,6 +114,14 @@ class Transport:
         process, key = self._process(), (self.runtime.loop(), name)
         with process.lock:
             return process.gates.get(key) or process.gates.setdefault(key, Gate(width))
+
+    def pool[T](self, name: Hashable, new: Callable[[], Pool[T]]) -> Pool[T]:
+        """Each event loop has its own pools, as it has its own gates."""
+        process, key = self._process(), (self.runtime.loop(), name)
+        if pool := process.pools.get(key):
+            return pool
+        with process.lock:
+            return process.pools.setdefault(key, new())
 
     @contextmanager
     def alarm(self, outlives_close: bool = False) -> Iterator[Alarm]:

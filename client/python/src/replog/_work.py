@@ -1,4 +1,4 @@
-"""One worker of a pool: it claims a page, renews the lease while the handler runs, and reports the result."""
+"""One worker of a pool: it claims pages, renews each lease while the handler runs, and reports the results."""
 
 import inspect
 import math
@@ -6,8 +6,8 @@ import threading
 import time
 from collections.abc import Callable
 from contextvars import ContextVar
-from dataclasses import dataclass
-from typing import Any, Literal
+from dataclasses import dataclass, replace
+from typing import Any, Literal, NamedTuple
 
 import httpx
 
@@ -16,13 +16,17 @@ from ._errors import LoggedOutError, ReplogError, describe, is_from_node
 from ._json import UNDECODABLE, decode_pages, to_json
 from ._outages import log
 from ._pages import JSON, Page, page_of, path_of
+from ._places import Ending, Places
+from ._ticker import TICK, Ticker
+from ._writes import position_write
 
 _CLAIM_WAIT_MS = 2000  # a drain waits for the open claim, so that it can release the page
+_MAX_PAGES = 256
+_TIME_WITH_SINGLE_PAGES = 60
 _PATIENCE_TO_END = 2  # a lease also ends by itself
 _TIME_TO_END = 7
 _MISHAPS_TO_STORE = 5  # after these, the job runs again
 _YIELDS = "the handler is a generator, so a call does not run it; remove its `yield`"
-TICK = 0.05
 
 is_in_handler = ContextVar("is_in_handler", default=False)
 
@@ -37,22 +41,54 @@ class Job(Page):
     """Is set when the handler must stop. The asyncio client also cancels the handler."""
 
 
-@dataclass
-class Worker:
-    cluster: Cluster
-    reader: str
-    prefix: str
-    handler: Callable[[Job], object]
+class Options(NamedTuple):
     lease: float
     limit: int
     time_limit: float | None
-    end_of_grace: Callable[[], float]  # infinite before a drain
+    concurrency: int
+
+
+class Worker:
+    def __init__(
+        self,
+        cluster: Cluster,
+        reader: str,
+        prefix: str,
+        handler: Callable[[Job], object],
+        options: Options,
+        end_of_grace: Callable[[], float],
+    ) -> None:
+        if options.time_limit is not None and options.time_limit <= 0:
+            raise ValueError(f"time_limit must be above 0, not {options.time_limit}")
+        if not isinstance(options.concurrency, int) or isinstance(options.concurrency, bool):
+            raise TypeError(f"concurrency must be an integer, not {options.concurrency!r}")
+        if options.concurrency < 1:
+            raise ValueError(f"concurrency must be at least 1, not {options.concurrency}")
+        if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
+            raise TypeError(_YIELDS)
+        self.cluster, self.reader, self.prefix, self.handler = cluster, reader, prefix, handler
+        self.lease, self.limit, self.time_limit, self._concurrency = options
+        self.ticker = Ticker(cluster.transport)
+        self.aborted_at = math.inf
+        self._end_of_grace = end_of_grace
+        self._places = Places(cluster.runtime, self._concurrency, self._abort) if self._concurrency > 1 else None
+        self._claims_many_from = -math.inf
+
+    def end_of_grace(self) -> float:
+        """Is infinite before a drain."""
+        return min(self._end_of_grace(), self.aborted_at)
+
+    def is_draining(self) -> bool:
+        has_failed = self._places is not None and self._places.failure is not None
+        return has_failed or self.cluster.is_closed or self.end_of_grace() < math.inf
 
     async def run(self) -> None:
-        if self.time_limit is not None and self.time_limit <= 0:
-            raise ValueError(f"time_limit must be above 0, not {self.time_limit}")
-        if inspect.isgeneratorfunction(self.handler) or inspect.isasyncgenfunction(self.handler):
-            raise TypeError(_YIELDS)
+        await (self._places.serve(self._claim_until_drained) if self._places else self._claim_until_drained())
+
+    def _abort(self) -> None:
+        self.aborted_at = min(self.aborted_at, time.monotonic())
+
+    async def _claim_until_drained(self) -> None:
         claim = Request(
             "POST",
             f"/v1/claims/{path_of(self.reader)}",
@@ -62,32 +98,45 @@ class Worker:
             is_endless=True,
             waits_for_first_node=True,
             wraps_token_failure=True,
-            gives_up=self._is_draining,
+            gives_up=self.is_draining,
         )
         if self.end_of_grace() == math.inf:
             self.cluster.require_open()
         mishaps = 0
-        while not self._is_draining():
+        while not self.is_draining():
             try:
-                claimed = await self.cluster.send(claim, _claimed)
+                pages = await self._claim(claim)
             except ReplogError as error:
-                if self._is_draining():
+                if self.is_draining():
                     return
                 if not self.cluster.is_mishap(error):
                     raise
                 log.warning("%r cannot claim work under %r, and will try again: %s", self.reader, self.prefix, error)
                 resume = pause_after(mishaps := mishaps + 1)
-                while time.monotonic() < resume and not self._is_draining():
+                while time.monotonic() < resume and not self.is_draining():
                     await self.cluster.transport.pause(time.monotonic() + TICK)
                 continue
             mishaps = 0
-            if claimed is None:
-                continue
-            attempt = _Attempt(self, claimed)
-            await (attempt.end_lease("release") if self._is_draining() else attempt.run())
+            if self._places:
+                self._places.start([_Attempt(self, page).run for page in pages])
+            elif pages:
+                ending = await _Attempt(self, pages[0]).run()
+                await ending(0)
 
-    def _is_draining(self) -> bool:
-        return self.cluster.is_closed or self.end_of_grace() < math.inf
+    async def _claim(self, claim: Request) -> list[dict[str, Any]]:
+        """Claims at most one page for each free place, so that no lease runs out in a queue."""
+        free = await self._places.await_free() if self._places else 1
+        if self.is_draining():
+            return []
+        if free > 1 and time.monotonic() >= self._claims_many_from:
+            try:
+                query = {**claim.query, "pages": min(free, _MAX_PAGES)}
+                return await self.cluster.send(replace(claim, query=query), _many_pages)
+            except ReplogError as error:
+                if not _says(error, 400):  # an older master does not know the parameter
+                    raise
+                self._claims_many_from = time.monotonic() + _TIME_WITH_SINGLE_PAGES
+        return await self.cluster.send(claim, _one_page)
 
 
 class _Attempt:
@@ -106,31 +155,35 @@ class _Attempt:
         self._cancel_renewal: Callable[[], object] = lambda: None
         self._is_over = False
 
-    async def run(self) -> None:
+    async def run(self) -> Ending:
+        """Runs the handler, and returns the step that reports its result."""
+        if self._worker.is_draining():
+            return lambda _: self.end_lease("release")
+        if self._claimed["status"] == 404:  # a deleted stream has no lease
+            return _nothing
         if self._claimed["status"] != 200:
-            if self._claimed["status"] != 404:  # a deleted stream has no lease
-                await self._fail(self._claimed["detail"])
-            return
+            return lambda _: self._fail(self._claimed["detail"])
         if cause := self._claimed.get(UNDECODABLE):
-            return await self._fail(cause)
+            return lambda _: self._fail(cause)
         page = page_of(self._claimed)
         if page.skipped:
             self._warn(f"{page.skipped} appends were gone before a worker got them")
         if not page.values and not page.data:
-            return await self._store()
+            return self._store
         try:
             failure = await self._handle(Job(**vars(page), attempt=self._claimed["attempt"], stop=self._stop))
         except BaseException:  # such as KeyboardInterrupt, or the cancellation of the worker
             await self.end_lease("release")
             raise
         if self._stopped_by == "drain":
-            await self.end_lease("release")
-        elif self._stopped_by == "time limit":
-            await self._fail("the time limit has ended the work")
-        elif self._stopped_by is None and failure is not None:  # an exception can be false, such as an empty list
-            await self._fail(describe(failure), failure)
-        elif self._stopped_by is None:
-            await self._store()
+            return lambda _: self.end_lease("release")
+        if self._stopped_by == "time limit":
+            return lambda _: self._fail("the time limit has ended the work")
+        if self._stopped_by == "lease":
+            return _nothing
+        if failure is not None:  # an exception can be false, such as an empty list
+            return lambda _: self._fail(describe(failure), failure)
+        return self._store
 
     async def end_lease(self, action: str, **members: str) -> None:
         try:
@@ -144,7 +197,7 @@ class _Attempt:
         before = is_in_handler.set(True)
         result, self._interrupt = self._cluster.runtime.begin(lambda: self._worker.handler(job))
         is_in_handler.reset(before)  # the handler's task has a copy
-        self._cluster.runtime.spawn(self._watch())
+        self._worker.ticker.add(self._watch)
         try:
             if inspect.isgenerator(returned := await result) or inspect.isasyncgen(returned):  # through a wrapper
                 raise TypeError(_YIELDS)
@@ -154,25 +207,26 @@ class _Attempt:
             return error
         finally:
             self._is_over = True
+            self._worker.ticker.remove(self._watch)
             self._cancel_renewal()
             self._tick()
             if self._blocked > self._worker.lease and not self._stopped_by:
                 self._warn(f"the lease has run out, so another worker may get the page{self._blockage()}")
         return None
 
-    async def _watch(self) -> None:
-        while not self._is_over:
-            now = self._tick()
-            if now >= self._end_of_time:
-                self._stop_handler("time limit", "the handler has reached the time limit")
-            if self._cluster.is_closed:
-                self._stop_handler("drain", "the client is closed, so the page will run again")
-            if now >= self._worker.end_of_grace():
-                self._stop_handler("drain", "the grace period is over, so the page will run again")
-            if now >= self._next_renewal and not self._cluster.is_closed:
-                self._next_renewal = math.inf
-                self._cancel_renewal = self._cluster.runtime.spawn(self._renew())
-            await self._cluster.transport.pause(now + TICK, outlives_close=True)
+    def _watch(self) -> None:
+        now = self._tick()
+        if now >= self._end_of_time:
+            self._stop_handler("time limit", "the handler has reached the time limit")
+        if self._cluster.is_closed:
+            self._stop_handler("drain", "the client is closed, so the page will run again")
+        if now >= self._worker.aborted_at:
+            self._stop_handler("drain", "the worker is interrupted, so the page will run again")
+        if now >= self._worker.end_of_grace():
+            self._stop_handler("drain", "the grace period is over, so the page will run again")
+        if now >= self._next_renewal and not self._cluster.is_closed and not self._is_over:
+            self._next_renewal = math.inf
+            self._cancel_renewal = self._cluster.runtime.spawn("replog-lease", self._renew)
 
     def _tick(self) -> float:
         now = time.monotonic()
@@ -210,12 +264,15 @@ class _Attempt:
             self._stop.set()
             self._interrupt()
 
-    async def _store(self) -> None:
+    async def _store(self, linger: float) -> None:
+        start, position = self._claimed["from"], self._claimed["next"]
         request = Request(
             "PUT",
             f"/v1/readers/{self._path}",
-            headers={"Content-Type": "text/plain", "If-Match": self._claimed["from"]},
-            body=self._claimed["next"].encode(),
+            headers={"Content-Type": "text/plain", "If-Match": start},
+            body=position.encode(),
+            write=position_write(self._claimed["name"], self._worker.reader, start, position),
+            linger=linger,
             lane=None,
             is_endless=True,
             wraps_token_failure=True,
@@ -231,7 +288,7 @@ class _Attempt:
             except ReplogError as error:
                 text = f"the position was not stored: {error}"
                 if _says(error, 400, 404, 410, 412) or request.gives_up() or self._cluster.is_closed:
-                    if error.problem.get("offset") != self._claimed["next"]:  # or else an earlier try has stored it
+                    if error.problem.get("offset") != position:  # or else an earlier try has stored it
                         self._warn(text)
                     return
                 is_mishap = self._cluster.is_mishap(error)
@@ -257,11 +314,20 @@ class _Attempt:
         log.warning("%r: %s", self._claimed["name"], text, exc_info=cause)
 
 
-def _claimed(response: httpx.Response) -> dict[str, Any] | None:
-    if response.status_code == 204:
-        return None
-    page = dict(decode_pages(response.content, depth=1))
-    if not {"name", "status"} <= page.keys():
+async def _nothing(linger: float) -> None:
+    """Ends a job that has no lease."""
+
+
+def _one_page(response: httpx.Response) -> list[dict[str, Any]]:
+    return [] if response.status_code == 204 else [_checked(decode_pages(response.content, depth=1))]
+
+
+def _many_pages(response: httpx.Response) -> list[dict[str, Any]]:
+    return [] if response.status_code == 204 else list(map(_checked, decode_pages(response.content, depth=3)["pages"]))
+
+
+def _checked(wire: Any) -> dict[str, Any]:
+    if not {"name", "status"} <= (page := dict(wire)).keys():
         raise ValueError("a node sends a page")
     return page
 

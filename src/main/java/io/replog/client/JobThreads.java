@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The threads on which one run of a {@link Worker} handles several pages at once. A page takes one
- * of {@code concurrency} places until its handler has ended. As many further pages may wait for the
- * response to their report. Thread-safe.
+ * of {@code concurrency} places until its handler has ended. No place is free while as many pages
+ * wait for the response to their report. Thread-safe.
  */
 final class JobThreads {
   private final int concurrency;
@@ -67,7 +67,9 @@ final class JobThreads {
 
   synchronized void freePlace(WorkerThread thread) {
     inPlaces.remove(thread);
-    notifyAll();
+    if (freePlaces() > 0) {
+      notifyAll();
+    }
   }
 
   /** Lets running handlers finish, and begins no other. */
@@ -129,7 +131,7 @@ final class JobThreads {
 
   private int freePlaces() {
     int reporting = running.size() - inPlaces.size();
-    return Math.max(0, concurrency - inPlaces.size() - Math.max(0, reporting - concurrency));
+    return reporting < concurrency ? concurrency - inPlaces.size() : 0;
   }
 
   private void run(Task task, WorkerThread thread) {

@@ -69,7 +69,8 @@ class ConcurrentWorkerTest {
     until(() -> begun.size() == 3);
     assertThat(node.requests()).singleElement().matches(one -> one.line().endsWith("&pages=3"));
     go.complete(Result.DONE);
-    await().during(Duration.ofMillis(300)).forever().until(() -> waiting.size() == 14);
+    Thread.sleep(500);
+    assertThat(waiting).as("two finishes and three places at most").hasSizeGreaterThanOrEqualTo(15);
     positionsDue.complete(null);
 
     until(() -> finished.size() == 20);

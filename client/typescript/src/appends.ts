@@ -2,14 +2,15 @@
 import type { Call, Cluster } from "./cluster.js";
 import { type Confirmation, Continuity, confirmationOf } from "./continuity.js";
 import { type StreamSettings, createStream, requireType, settingsOf } from "./creation.js";
-import { OutcomeUnknownError, ReplogError, StreamClosedError, hasStatus, isRefusal, named } from "./errors.js";
+import { OutcomeUnknownError, ReplogError, StreamClosedError, UnavailableError, hasStatus, isRefusal, named } from "./errors.js";
 import type { CallOptions } from "./options.js";
 import type { Answer } from "./outcomes.js";
 import { NOW, atOf, offsetOf, pathOf, poll } from "./pages.js";
 import { Producer } from "./producer.js";
 import { Queue } from "./queue.js";
-import { type Content, idOfKey } from "./values.js";
+import { type Content, JSON_TYPE, idOfKey } from "./values.js";
 import { isWorkerd } from "./workerd.js";
+import { appendOf } from "./writes.js";
 
 export interface AppendOptions extends CallOptions {
   /** Throws an OffsetMismatchError unless the stream ends at this offset. */
@@ -51,6 +52,8 @@ interface Sending {
 
 const FENCED = "urn:replog:problem:producer-fenced";
 const MAX_ID_BYTES = 200;
+/** No limit of a node or a proxy refuses a body of this length. */
+const SHORT_BODY = 16_384;
 const MAX_UNSEEN_FAILURES = 1000;
 const SWEEP_MS = 1000;
 
@@ -62,6 +65,8 @@ export class Appends {
   /** The watched producers that have failed, with their streams, the oldest first. */
   readonly #failed = new Map<WatchedProducer, string>();
   #lastSweep = 0;
+  /** The last creation for an append has made a new stream. */
+  #expectsNewStreams = false;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -150,8 +155,12 @@ export class Appends {
   }
 
   /** Appends once. Call it only in the turn of the stream. */
-  async send(name: string, { body, type }: Content, { at, keyId, settings, continuity }: Sending, call: Call): Promise<Stored> {
+  async send(name: string, content: Content, sending: Sending, call: Call): Promise<Stored> {
+    const { body, type } = content;
+    const { at, keyId, continuity } = sending;
+    let { settings } = sending;
     const path = `/v1/stream/${pathOf(name)}`;
+    if (settings && !this.#cluster.seen.has(name)) call = await this.#createAhead(name, content, sending, call);
     let numbers = keyId ? { id: keyId, epoch: 0, number: 0 } : this.#producer.take(name);
     let wasSeen = this.#cluster.seen.has(name);
     const beforeForgetting = () => (wasSeen ||= this.#cluster.seen.has(name));
@@ -164,7 +173,7 @@ export class Appends {
       const { id, epoch, number } = numbers;
       const headers = { "Content-Type": type, "If-Match": at, "Producer-Id": id, "Producer-Epoch": `${epoch}`, "Producer-Seq": `${number}` };
       try {
-        stored = await this.#cluster.send("POST", path, { ...call, headers, body, isInDoubt, beforeForgetting }, storedOf);
+        stored = await this.#cluster.send("POST", path, { ...call, headers, body, asShared: appendOf(name, content, at, numbers), isInDoubt, beforeForgetting }, storedOf);
         break;
       } catch (error) {
         isInDoubt = error instanceof OutcomeUnknownError;
@@ -203,10 +212,24 @@ export class Appends {
     });
   }
 
+  /**
+   * Saves the round trip that would find the stream absent, while concurrent appends go to new streams. Leaves out each append
+   * that a new stream might refuse, and leaves a refused creation to the append, which may not need it. Returns the rules for the append.
+   */
+  async #createAhead(name: string, { body, type }: Content, { at, keyId = "", settings }: Sending, call: Call): Promise<Call> {
+    const isValid = type === JSON_TYPE && typeof body === "string" && body !== "[]" && body.length <= SHORT_BODY && at === undefined && keyId.length <= MAX_ID_BYTES;
+    if (!this.#expectsNewStreams || !isValid || this.#queues.size === 1 || !this.#cluster.isSharing) return call;
+    this.#expectsNewStreams = await createStream(this.#cluster, name, settings ?? {}, { ...call, isWrite: false }).catch((error: unknown) => {
+      if (error instanceof UnavailableError || !(error instanceof ReplogError)) throw error;
+      return false;
+    });
+    return { ...call, turn: call.turn && { ...call.turn, outage: undefined } };
+  }
+
   /** Returns a conflict: somebody else was first with other settings, or the cluster refuses these. */
   async #createIfAbsent(name: string, settings: StreamSettings, call: Call): Promise<ReplogError | undefined> {
     try {
-      await createStream(this.#cluster, name, settings, { ...call, turn: undefined, isWrite: false });
+      this.#expectsNewStreams = await createStream(this.#cluster, name, settings, { ...call, turn: undefined, isWrite: false });
       return undefined;
     } catch (error) {
       if (!isRefusal(error, 409)) throw error;

@@ -35,7 +35,7 @@ export class Client {
   #endOfGrace = Infinity;
 
   constructor(options: ClientOptions = {}) {
-    this.#cluster = new Cluster(known("the client", options, "urls", "url", "token", "patienceMs", "fetch", "onWarning"));
+    this.#cluster = new Cluster(known("the client", options, "urls", "url", "token", "patienceMs", "fetch", "shareRequests", "onWarning"));
     this.#appends = new Appends(this.#cluster);
   }
 
@@ -169,7 +169,7 @@ export class Client {
    * If the handler throws, only its stream waits, and the job comes again after a pause.
    */
   async work<T = unknown>(reader: string, prefix: string, handler: (job: Job<T>) => unknown, options: WorkOptions = {}): Promise<void> {
-    const { leaseMs = 30_000 } = known("work", options, "leaseMs", "limit", "timeLimitMs", "signal");
+    const { leaseMs = 30_000 } = known("work", options, "concurrency", "leaseMs", "limit", "timeLimitMs", "signal");
     return work({ ...options, cluster: this.#cluster, reader, prefix, handler, leaseMs, endOfGrace: () => this.#endOfGrace });
   }
 

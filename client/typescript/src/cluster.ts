@@ -1,25 +1,29 @@
 // Sends a request to the nodes: which failure is repeated, at which node, and after which pause.
 import { NO_STORE, endsPrerendering } from "./caches.js";
-import { LoggedOutError, OutcomeUnknownError, ReplogError, TokenError, UnavailableError, isRefusal, named, textOf } from "./errors.js";
+import { LoggedOutError, OutcomeUnknownError, ReplogError, TokenError, UnavailableError, isOfNode, isRefusal, named, textOf } from "./errors.js";
 import { EVENTS_TYPE } from "./events.js";
 import { CLUSTER_HEADER, Membership } from "./membership.js";
 import { type ClientOptions, tokenOf, urlsOf, warnOf } from "./options.js";
 import { Outages } from "./outages.js";
-import { type Answer, type Failure, absence, malformed, refusal } from "./outcomes.js";
+import { type Answer, type Failure, absence, forStream, outcomeOf } from "./outcomes.js";
 import { type Outage, Queue } from "./queue.js";
-import { Resends } from "./resends.js";
+import { Resends, type Write } from "./resends.js";
 import { SeenStreams } from "./seen.js";
+import { type Seat, type SharedRequest, Sharing } from "./sharing.js";
 import { Silence, chunksOf } from "./silence.js";
 import { Tokens } from "./tokens.js";
-import type { Bytes } from "./values.js";
-import { onAbort, sleep, stopwatch } from "./waits.js";
+import { type Bytes, JSON_TYPE } from "./values.js";
+import { onAbort, sleep, stopwatch, until } from "./waits.js";
 import { isWorkerd } from "./workerd.js";
+import { type Result, answerOf, bodyOf, resultsOf } from "./writes.js";
 
 /** A request, and the rules for repeating it. */
 export interface Call {
   query?: Record<string, string | number | undefined>;
   headers?: Record<string, string | undefined>;
   body?: string | Bytes;
+  /** The same request as a write of POST /v1/writes, if it may share a request with other calls. */
+  asShared?: string;
   /** The stream that an error names. */
   stream?: string;
   /** Each lane has its own bound on open requests, because its kind may stall alone. Followers and workers have none, and never wait. */
@@ -56,17 +60,31 @@ export interface Call {
   signal?: AbortSignal;
 }
 
-/** One call on its way. */
-interface Request<T> extends Call {
+/** What one attempt needs. */
+interface Attempt<T> extends Call {
   method: string;
   path: string;
   /** Throws if the response is not a node's, or not whole. */
   parse: (answer: Answer) => T;
+}
+
+/** One call on its way. */
+interface Request<T> extends Attempt<T> {
   patienceMs: number;
   /** When the patience has begun. */
   began: number;
   mishaps: number;
 }
+
+/** What has become of one request. */
+interface Sent<T> {
+  result: { value: T } | Failure;
+  /** How the runtime has sent it, if it is a write. */
+  write?: Write;
+}
+
+/** Is undefined if nothing is stored, and each write must go alone. */
+type SharedResponse = Sent<Result[]> | undefined;
 
 /** Longer than a node waits for a majority or its archive. */
 const TIMEOUT_MS = 50_000;
@@ -89,6 +107,7 @@ export class Cluster {
   readonly #resends = new Resends();
   readonly #outages = new Outages((text) => this.warn(text));
   readonly #membership = new Membership();
+  readonly #sharing: Sharing<SharedResponse> | undefined;
   readonly #limitsWrites: boolean;
   #hasReachedNode = false;
   #hasBeenServed = false;
@@ -99,12 +118,20 @@ export class Cluster {
     this.tokens = new Tokens(tokenOf(options));
     this.patienceMs = options.patienceMs ?? 120_000;
     this.#limitsWrites = isWorkerd && options.patienceMs === undefined;
+    const { shareRequests = true } = options;
+    if (typeof shareRequests !== "boolean") throw new TypeError(`shareRequests must be true or false, not ${textOf(shareRequests)}`);
+    this.#sharing = shareRequests ? new Sharing() : undefined;
     const { fetch: send = (url, init) => fetch(url, init) } = options;
     this.#fetch = (url, init) => send(url, init); // a browser's fetch refuses to be called as a method
   }
 
   get url(): string {
     return this.#urls[0] ?? "";
+  }
+
+  /** Whether concurrent writes to the next node would share requests. */
+  get isSharing(): boolean {
+    return this.#sharing?.isOpen(this.url) === true;
   }
 
   /** Runs a whole write. On workerd, its signal also aborts before the runtime would stop it. */
@@ -146,8 +173,9 @@ export class Cluster {
     for (;;) {
       const [url = "", token] = [urls[node], await this.#token(request)];
       const result = await this.#attemptInLane(url, request, token);
+      if (!result) continue;
       if ("value" in result) {
-        this.#putFirst(url);
+        if (url !== this.url) this.#putFirst(url);
         [this.#hasReachedNode, this.#hasBeenServed] = [true, true];
         this.#outages.end();
         return result.value;
@@ -213,15 +241,24 @@ export class Cluster {
     }
   }
 
-  async #attemptInLane<T>(url: string, request: Request<T>, token: string | undefined): Promise<{ value: T } | Failure> {
+  /** Returns nothing if a shared request has stored nothing, and the attempt must go alone. */
+  async #attemptInLane<T>(url: string, request: Request<T>, token: string | undefined): Promise<{ value: T } | Failure | undefined> {
+    const { asShared, signal } = request;
     const lane = request.lane && this.#lanes[request.lane];
-    const place = await lane?.enter(request.signal);
+    const place: Seat<SharedResponse> | undefined = await (asShared && this.#sharing?.isOpen(url) ? this.#sharing.enter(url, token, lane, asShared, signal) : lane?.enter(signal));
     try {
       inherit(request, place?.outage);
       // a token or a lane may have taken the time
       if ((request.doubt?.elapsedMs?.() ?? -Infinity) >= request.patienceMs) throw new UnavailableError(named(request.stream, "the patience has ended"), undefined, request.stream);
       const elapsedMs = stopwatch(request.isWrite === true);
-      const result = await this.#attempt(url, request, token);
+      const sent = await (asShared && place?.shared ? this.#attemptShared(url, request, token, place.shared, asShared) : this.#attempt(url, request, token));
+      if (!sent) return undefined;
+      const { result, write } = sent;
+      if (write && request.isWrite) {
+        if (request.doubt) request.doubt.mayBeResent = this.#resends.mayResend(write);
+        if ("error" in result) request.isInDoubt ||= this.#resends.mayHideAttempt(write, result);
+      }
+      if (write) this.#resends.note(url, !("error" in result && result.error instanceof UnavailableError));
       if ("error" in result) {
         request.isInDoubt ||= request.isWrite && result.isUnknown;
         if (request.isInDoubt && request.doubt) request.doubt.elapsedMs ??= elapsedMs;
@@ -237,19 +274,48 @@ export class Cluster {
     }
   }
 
-  async #attempt<T>(url: string, request: Request<T>, token: string | undefined): Promise<{ value: T } | Failure> {
-    const headers = new Headers(defined({ ...request.headers, [CLUSTER_HEADER]: this.#membership.nameFor(url), Authorization: token && `Bearer ${token}` }));
-    const init: RequestInit = { method: request.method, headers, body: request.body, redirect: "manual", ...NO_STORE };
-    if (!request.isWrite) return this.#exchange(url, request, init);
-    const write = this.#resends.prepare(url, init, request.isRepeatable !== false);
-    if (request.doubt) request.doubt.mayBeResent = this.#resends.mayResend(write);
-    const result = await this.#exchange(url, request, write.init);
-    this.#resends.note(url, !("error" in result && result.error instanceof UnavailableError));
-    if ("error" in result) request.isInDoubt ||= this.#resends.mayHideAttempt(write, result);
-    return result;
+  /** A signal ends only this attempt's wait. The request goes on for the others. */
+  async #attemptShared<T>(url: string, request: Request<T>, token: string | undefined, shared: SharedRequest<SharedResponse>, text: string): Promise<Sent<T> | undefined> {
+    const { stream, signal } = request;
+    signal?.throwIfAborted();
+    const { index, response } = shared.join(text, (writes, end) => this.#sendShared(url, token, writes, end));
+    let sent: SharedResponse;
+    try {
+      sent = await (signal ? until(response, signal) : response);
+    } catch (error) {
+      if (!signal?.aborted) throw error;
+      if (request.lane) this.#putLast(url);
+      return { result: absence(url, new Error("the call has ended"), stream) };
+    }
+    if (sent && "value" in sent.result) return { result: outcomeOf(url, answerOf(sent.result.value[index] as Result), request.parse, stream), write: sent.write };
+    // Unless a node has answered, the route may be the cause: a proxy may have no server for it, or no CORS headers.
+    if (!sent || !isOfNode((sent.result as Failure).error.problem)) request.asShared = undefined;
+    return sent && { result: forStream(sent.result as Failure, stream), write: sent.write };
   }
 
-  async #exchange<T>(url: string, request: Request<T>, init: RequestInit): Promise<{ value: T } | Failure> {
+  async #sendShared(url: string, token: string | undefined, writes: string[], signal: AbortSignal): Promise<SharedResponse> {
+    const call = { method: "POST", path: "/v1/writes", headers: { "Content-Type": JSON_TYPE }, body: bodyOf(writes), isWrite: true, signal };
+    const sent = await this.#attempt(url, { ...call, parse: (answer) => resultsOf(answer, writes.length) }, token).catch((error: unknown) => {
+      if (!endsPrerendering(error)) throw error; // that error concerns only the call that has sent the request
+    });
+    if (!sent) return undefined;
+    if ("value" in sent.result) return sent;
+    const { error, isUnknown, isBarred } = sent.result;
+    if (error instanceof UnavailableError || isBarred || isRefusal(error, 401, 500)) return sent;
+    // A node of 0.12.0, a proxy or a signed token does not know or allow the route. A proxy may also answer with a page and 200.
+    this.#sharing?.suspend(url);
+    return isUnknown ? { ...sent, result: absence(url, new Error(error.message)) } : undefined;
+  }
+
+  async #attempt<T>(url: string, request: Attempt<T>, token: string | undefined): Promise<Sent<T>> {
+    const headers = new Headers(defined({ ...request.headers, [CLUSTER_HEADER]: this.#membership.nameFor(url), Authorization: token && `Bearer ${token}` }));
+    const init: RequestInit = { method: request.method, headers, body: request.body, redirect: "manual", ...NO_STORE };
+    if (!request.isWrite) return { result: await this.#exchange(url, request, init) };
+    const write = this.#resends.prepare(url, init, request.isRepeatable !== false);
+    return { result: await this.#exchange(url, request, write.init), write };
+  }
+
+  async #exchange<T>(url: string, request: Attempt<T>, init: RequestInit): Promise<{ value: T } | Failure> {
     const { path, stream, signal, eventSilenceMs } = request;
     const query = new URLSearchParams(defined(request.query ?? {})).toString();
     signal?.throwIfAborted();
@@ -275,12 +341,7 @@ export class Cluster {
       if (!chunks) forget();
     }
     this.#membership.note(url, answer.headers.get(CLUSTER_HEADER));
-    if (answer.status < 200 || answer.status >= 300) return refusal(url, answer, stream);
-    try {
-      return { value: request.parse(answer) };
-    } catch (error) {
-      return malformed(url, answer, error, stream);
-    }
+    return outcomeOf(url, answer, request.parse, stream);
   }
 }
 

@@ -4,6 +4,7 @@ import { ReplogError, named } from "./errors.js";
 import type { CallOptions } from "./options.js";
 import { offsetOf, pathOf } from "./pages.js";
 import { JSON_TYPE } from "./values.js";
+import { creationOf } from "./writes.js";
 
 export interface StreamSettings {
   /** application/json by default. */
@@ -25,15 +26,18 @@ export interface ForkOptions extends CallOptions {
 
 export const SETTINGS = ["contentType", "ttlMs", "maxAppends", "maxBytes", "maxAgeMs"] as const;
 
-export async function createStream(cluster: Cluster, name: string, settings: StreamSettings, call: Call): Promise<void> {
+/** Returns whether the stream is new. */
+export async function createStream(cluster: Cluster, name: string, settings: StreamSettings, call: Call): Promise<boolean> {
   const { contentType = JSON_TYPE, ttlMs, maxAppends, maxBytes, maxAgeMs } = settings;
   const seconds = (ms?: number) => (ms === undefined ? undefined : `${Math.ceil(ms / 1000)}`);
-  const caps = { "Replog-Max-Appends": maxAppends?.toString(), "Replog-Max-Bytes": maxBytes?.toString(), "Replog-Max-Age": seconds(maxAgeMs) };
-  const request = { ...call, headers: { "Content-Type": contentType, "Stream-TTL": seconds(ttlMs), ...caps } };
-  const { headers } = await cluster.send("PUT", `/v1/stream/${pathOf(name)}`, request, (answer) => ({ ...answer, offset: offsetOf(answer) }));
-  if (Object.entries(caps).some(([cap, value]) => value && !headers.has(cap))) {
+  const numbers = { ttl: seconds(ttlMs), maxAppends: maxAppends?.toString(), maxBytes: maxBytes?.toString(), maxAge: seconds(maxAgeMs) };
+  const caps = { "Replog-Max-Appends": numbers.maxAppends, "Replog-Max-Bytes": numbers.maxBytes, "Replog-Max-Age": numbers.maxAge };
+  const request = { ...call, headers: { "Content-Type": contentType, "Stream-TTL": numbers.ttl, ...caps }, asShared: creationOf(name, contentType, numbers) };
+  const { status, headers, isShared } = await cluster.send("PUT", `/v1/stream/${pathOf(name)}`, request, (answer) => ({ ...answer, offset: offsetOf(answer) }));
+  if (!isShared && Object.entries(caps).some(([cap, value]) => value && !headers.has(cap))) {
     throw new ReplogError(`${name} exists without its caps: a proxy has dropped their headers`, undefined, name);
   }
+  return status === 201;
 }
 
 /** A node answers a repetition like the first request, even if the source has grown. */

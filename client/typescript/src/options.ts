@@ -16,6 +16,11 @@ export interface ClientOptions {
   patienceMs?: number;
   /** Replaces the global fetch, for example to trust a private authority. */
   fetch?: (url: string, init: RequestInit) => Promise<Response>;
+  /**
+   * With false, each write has a request of its own. By default, concurrent appends, creations and workers' positions share requests
+   * to /v1/writes, which a mock of /v1/stream misses, and which a tracer sees in only one of the calls.
+   */
+  shareRequests?: boolean;
   /** Learns of outages, failed jobs and lost leases; console.warn by default. */
   onWarning?: (text: string, cause?: unknown) => void;
 }

@@ -4,8 +4,11 @@ import { parseExactly } from "./integers.js";
 
 export interface Answer {
   status: number;
-  headers: Headers;
+  headers: Pick<Headers, "get" | "has">;
   body: Uint8Array;
+  /** This is one result of a shared request, which has a refusal's document in `problem` instead of a body. */
+  isShared?: boolean;
+  problem?: Problem;
   /** The request was a HEAD, so the body is empty by design. */
   isHead?: boolean;
   /** The body of an event stream, in place of `body`. The chunks end without an error if the connection fails. */
@@ -63,9 +66,9 @@ export function absence(url: string, error: unknown, stream?: string): Failure {
 }
 
 /** Takes a response with a status other than 2xx. */
-export function refusal(url: string, answer: Answer, stream?: string): Failure {
+function refusal(url: string, answer: Answer, stream?: string): Failure {
   const { status, headers, body, isHead } = answer;
-  let document: Partial<Problem> = {};
+  let document: Partial<Problem> = answer.problem ?? {};
   if (!isHead && headers.get("Content-Type")?.startsWith("application/problem+json")) {
     try {
       document = fromJson<Problem>(body);
@@ -86,10 +89,26 @@ export function refusal(url: string, answer: Answer, stream?: string): Failure {
 }
 
 /** Takes a response with a status of 2xx that lacks what a node sends. */
-export function malformed(url: string, { headers }: Answer, cause: unknown, stream?: string): Failure {
+function malformed(url: string, { headers }: Answer, cause: unknown, stream?: string): Failure {
   if (!headers.has("Content-Length") && headers.get("Content-Type")?.includes("json")) return cut(url, stream);
   const error = new ReplogError(named(stream, `${textOf(cause)}; does ${url} lead to replog?`), undefined, stream);
   return { error, wasSent: true, isUnknown: true, isForeign: true };
+}
+
+/** Returns what a response makes of an attempt. `parse` throws if a response with a status of 2xx is not a node's, or not whole. */
+export function outcomeOf<T>(url: string, answer: Answer, parse: (answer: Answer) => T, stream?: string): { value: T } | Failure {
+  if (answer.status < 200 || answer.status >= 300) return refusal(url, answer, stream);
+  try {
+    return { value: parse(answer) };
+  } catch (error) {
+    return malformed(url, answer, error, stream);
+  }
+}
+
+/** Returns the failure of a shared request as that of one of its writes. */
+export function forStream(failure: Failure, stream?: string): Failure {
+  const { constructor, message, problem, cause } = failure.error;
+  return { ...failure, error: new (constructor as typeof ReplogError)(named(stream, message), problem, stream, cause === undefined ? undefined : { cause }) };
 }
 
 /** The end of such a connection may pass for the end of the body, even if bytes are missing. */

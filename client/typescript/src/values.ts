@@ -31,7 +31,7 @@ export function encodeAll(stream: string, values: Iterable<unknown>): Content {
   if (!(Symbol.iterator in Object(values)) || ["String", "Uint8Array", "Map"].includes(kindOf(values))) {
     throw new TypeError(named(stream, `appendAll takes several values, such as an array, not one ${kindOf(values)}; use append`));
   }
-  return { body: `[${Array.from(values, (value) => toJson(value, stream)).join()}]`, type: JSON_TYPE };
+  return { body: `[${Array.from(values, (value) => toJsonQuickly(value, stream)).join()}]`, type: JSON_TYPE };
 }
 
 export function isBytes(value: unknown): boolean {

@@ -1,10 +1,12 @@
-// One worker of a pool: it claims a page, renews the lease while the handler runs, and reports the result.
+// One worker of a pool: it claims pages, renews each lease while its handler runs, and reports the results.
 import type { Call, Cluster } from "./cluster.js";
 import { LoggedOutError, ReplogError, TokenError, hasStatus, isRefusal, textOf } from "./errors.js";
 import { type Answer, documentOf, requireNoContent } from "./outcomes.js";
 import { type Page, type WirePage, pageOf, pathOf } from "./pages.js";
+import { Places } from "./places.js";
 import { JSON_TYPE, kindOf } from "./values.js";
 import { onAbort } from "./waits.js";
+import { positionOf } from "./writes.js";
 
 /** A page that a worker has claimed. */
 export interface Job<T = unknown> extends Page<T> {
@@ -15,6 +17,8 @@ export interface Job<T = unknown> extends Page<T> {
 }
 
 export interface WorkOptions {
+  /** How many handlers may run at once, each for another stream; 1 by default. The worker claims only the jobs that it can start at once. */
+  concurrency?: number;
   /** How long the job of a dead worker waits; 30 s by default. */
   leaseMs?: number;
   /** The most appends in a job; 1 by default. */
@@ -37,6 +41,8 @@ export interface Worker<T> extends WorkOptions {
 
 /** A drain waits for the open claim, so that it can release the page. */
 const CLAIM_WAIT_MS = 2000;
+const MAX_PAGES = 256;
+const SINGLE_CLAIMS_MS = 60_000;
 /** A lease also ends by itself. */
 const PATIENCE_TO_END_MS = 2000;
 /** After the grace period and this time, the worker ends the requests that are still open. */
@@ -47,7 +53,8 @@ const TICK_MS = 50;
 const YIELDS = "the handler is a generator, so a call does not run it; remove its * and its yield";
 
 export async function work<T>(worker: Worker<T>): Promise<void> {
-  const { timeLimitMs = Infinity, signal } = worker;
+  const { concurrency = 1, timeLimitMs = Infinity, signal } = worker;
+  if (!Number.isSafeInteger(concurrency) || concurrency < 1) throw new RangeError(`concurrency must be a whole number from 1 on, not ${concurrency}`);
   if (!(timeLimitMs > 0)) throw new RangeError(`timeLimitMs must be above 0, not ${timeLimitMs}`);
   if (kindOf(worker.handler).endsWith("GeneratorFunction")) throw new TypeError(YIELDS);
   let abortedAt = Infinity;
@@ -68,21 +75,51 @@ export async function work<T>(worker: Worker<T>): Promise<void> {
   }
 }
 
+/** After a failure that ends the worker, the jobs in progress still end as usual. */
 async function claimAll<T>(worker: Worker<T>, signal: AbortSignal, halt: AbortSignal): Promise<void> {
-  const { cluster, reader, prefix, leaseMs, limit = 1 } = worker;
-  const isDraining = () => worker.endOfGrace() < Infinity;
-  const query = { prefix, lease: leaseMs, limit, wait: CLAIM_WAIT_MS };
-  const onMishap = (error: ReplogError) => cluster.warn(`the worker cannot claim: ${error.message}`, error.cause);
-  const claim = { query, timeoutMs: 20_000, patienceMs: Infinity, waitsForFirstNode: true, givesUp: isDraining, onMishap, signal };
-  const parse = (answer: Answer) => (answer.status === 204 ? undefined : documentOf<WirePage>(answer, "name"));
-  while (!isDraining()) {
-    const claimed = await cluster.send("POST", `/v1/claims/${pathOf(reader)}`, claim, parse).catch((error: unknown) => {
-      if (!signal.aborted && !(error instanceof ReplogError && isDraining())) throw error;
+  const places = new Places(worker.concurrency ?? 1);
+  const failures: unknown[] = [];
+  const fail = (cause: unknown) => void failures.push(cause);
+  const isEnding = () => failures.length > 0 || worker.endOfGrace() < Infinity;
+  const claim = claimer(worker, isEnding, signal);
+  while (!isEnding()) {
+    if (places.free === 0) {
+      await places.change();
+      continue;
+    }
+    const pages = await claim(places.free).catch((error: unknown) => {
+      if (!signal.aborted && !(error instanceof ReplogError && isEnding())) fail(error);
     });
-    if (!claimed) continue;
-    const attempt = new Attempt(worker, claimed, halt);
-    await (isDraining() ? attempt.endLease("release") : attempt.run());
+    // all leases count from now, also if the first handler blocks the event loop
+    for (const attempt of pages?.map((page) => new Attempt(worker, page, halt)) ?? []) {
+      void places.run(() => (isEnding() ? Promise.resolve(() => attempt.endLease("release")) : attempt.run()), fail);
+    }
   }
+  while (!places.isIdle) await places.change();
+  if (failures.length > 0) throw failures[0];
+}
+
+/** Returns a function that claims up to a number of pages. */
+function claimer<T>(worker: Worker<T>, givesUp: () => boolean, signal: AbortSignal): (most: number) => Promise<WirePage[]> {
+  const { cluster, reader, prefix, leaseMs, limit = 1 } = worker;
+  const path = `/v1/claims/${pathOf(reader)}`;
+  const onMishap = (error: ReplogError) => cluster.warn(`the worker cannot claim: ${error.message}`, error.cause);
+  const claim = (pages?: number) => {
+    const query = { prefix, lease: leaseMs, limit, wait: CLAIM_WAIT_MS, pages };
+    const parse = (answer: Answer) => (answer.status === 204 ? [] : pages ? documentOf<{ pages: WirePage[] }>(answer, "pages").pages : [documentOf<WirePage>(answer, "name")]);
+    return cluster.send("POST", path, { query, timeoutMs: 20_000, patienceMs: Infinity, waitsForFirstNode: true, givesUp, onMishap, signal }, parse);
+  };
+  let singleUntil = 0;
+  return async (most) => {
+    if (most === 1 || performance.now() < singleUntil) return claim();
+    try {
+      return await claim(Math.min(most, MAX_PAGES));
+    } catch (error) {
+      if (!isRefusal(error, 400)) throw error;
+      singleUntil = performance.now() + SINGLE_CLAIMS_MS; // a master of 0.12.0 refuses the parameter; any other refusal comes again
+      return [];
+    }
+  };
 }
 
 type StopReason = "lease" | "time limit" | "drain";
@@ -93,7 +130,8 @@ class Attempt<T> {
   readonly #path: string;
   readonly #halt: AbortSignal;
   readonly #stop = new AbortController();
-  readonly #over = new AbortController();
+  /** Ends the last renewal when the handler has ended. */
+  #renewal: AbortController | undefined;
   #stoppedBy: StopReason | undefined;
   #nextRenewal: number;
   #lastTick = performance.now();
@@ -110,14 +148,19 @@ class Attempt<T> {
     this.#nextRenewal = performance.now() + worker.leaseMs / 3;
   }
 
-  async run(): Promise<void> {
+  /** Runs the handler, and returns the function that reports its result. */
+  async run(): Promise<() => Promise<void>> {
     const { status, detail = "", attempt = 1 } = this.#claimed;
-    if (status === 404) return; // a deleted stream has no lease
-    if (status !== 200) return this.#fail(detail);
+    if (status === 404) return async () => {}; // a deleted stream has no lease
+    if (status !== 200) return () => this.#fail(detail);
     const page = pageOf<T>(this.#claimed);
     if (page.skipped) this.#warn(`${page.skipped} appends were gone before a worker got them`);
-    if (page.values.length === 0 && page.data.length === 0) return this.#store();
+    if (page.values.length === 0 && page.data.length === 0) return () => this.#store();
     const failure = await this.#handle({ ...page, attempt, signal: this.#stop.signal });
+    return () => this.#report(failure);
+  }
+
+  async #report(failure?: { cause: unknown }): Promise<void> {
     if (this.#stoppedBy === "drain") await this.endLease("release");
     else if (this.#stoppedBy === "time limit") await this.#fail("the time limit has ended the work");
     else if (!this.#stoppedBy) await (failure ? this.#fail(textOf(failure.cause), failure.cause) : this.#store());
@@ -148,7 +191,7 @@ class Attempt<T> {
       return { cause };
     } finally {
       clearInterval(watch);
-      this.#over.abort();
+      this.#renewal?.abort();
       this.#tick();
       if (this.#blockedMs >= this.#worker.leaseMs) this.#overrun();
     }
@@ -170,7 +213,8 @@ class Attempt<T> {
   async #renew(): Promise<void> {
     const third = this.#worker.leaseMs / 3;
     this.#nextRenewal = Infinity;
-    const call = { timeoutMs: Math.max(third, 5000), patienceMs: Infinity, signal: this.#over.signal };
+    const { signal } = (this.#renewal = new AbortController());
+    const call = { timeoutMs: Math.max(third, 5000), patienceMs: Infinity, signal };
     try {
       if (this.#hasOverrun) {
         if (await this.#hasMoved(call)) return this.#stopHandler("lease", "the position has moved, so the page is no longer needed");
@@ -180,7 +224,7 @@ class Attempt<T> {
         if (this.#blockedMs === blockedMs) this.#blockedMs = 0;
       }
     } catch (error) {
-      if (this.#over.signal.aborted) return;
+      if (signal.aborted) return;
       if (isRefusal(error, 409) && this.#blockedMs >= 1.5 * third) this.#overrun();
       else if (isRefusal(error, 404, 409, 410)) return this.#stopHandler("lease", "the lease is lost, so another worker may get the page");
       else this.#warn(`the lease was not renewed: ${textOf(error)}`);
@@ -204,7 +248,7 @@ class Attempt<T> {
   }
 
   async #store(): Promise<void> {
-    const { from, next } = this.#claimed;
+    const { name, from, next } = this.#claimed;
     const givesUp = () => performance.now() > this.#worker.endOfGrace() + PATIENCE_TO_END_MS;
     const headers = { "Content-Type": "text/plain", "If-Match": from };
     const warn = (error: unknown) => this.#warn(`the position was not stored: ${textOf(error)}`);
@@ -214,7 +258,7 @@ class Attempt<T> {
       if (!stopsAllStreams && ++mishaps > MISHAPS_TO_STORE) throw error;
       warn(error);
     };
-    const call = { headers, body: next, patienceMs: Infinity, givesUp, onMishap, signal: this.#halt };
+    const call = { headers, body: next, asShared: positionOf(name, this.#worker.reader, from, next), patienceMs: Infinity, givesUp, onMishap, signal: this.#halt };
     try {
       await this.#worker.cluster.send("PUT", `/v1/readers/${this.#path}`, call, requireNoContent);
     } catch (error) {

@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from "node:fs";
 import { createServer } from "node:http";
 import { json } from "node:stream/consumers";
 import { test } from "node:test";
-import { LIBRARIES, TOKEN, eventually, listen, problem, project, relay, streamOf, valuesOf } from "./support.js";
+import { LIBRARIES, TOKEN, eventually, listen, problem, project, relay, streamOf, streamsOf, valuesOf } from "./support.js";
 
 const CHROMIUM = ["/usr/bin/chromium-headless-shell", "/usr/bin/chromium"].find(existsSync);
 const file = (type, body) => ({ status: 200, headers: { "content-type": type }, body });
@@ -51,7 +51,7 @@ test("in a page, a path leads to the page's server, and a resent write is unknow
   assert.deepEqual(await valuesOf(name), ["first", "resent"]);
 });
 
-test("the appends of a page or a worker to another origin share one preflight", async (t) => {
+test("the appends of a page or a worker to another origin share one preflight, and concurrent ones share requests", async (t) => {
   const cors = { "access-control-allow-origin": "*", "access-control-allow-headers": "*, authorization", "access-control-expose-headers": "*", "access-control-max-age": "600" };
   const api = await relay(t, async ({ method, headers, forward }) => {
     delete headers.origin; // the relay allows the origin in place of the node
@@ -59,10 +59,12 @@ test("the appends of a page or a worker to another origin share one preflight", 
     return { ...answer, headers: { ...answer.headers, ...cors } };
   });
   const names = { page: await streamOf(), worker: await streamOf() };
+  const many = await streamsOf(8);
   const script = `
     import { Client } from "/replog/index.js";
     const client = new Client({ urls: "${api.url}", token: "${TOKEN}" });
     for (let number = 0; number < 5; number++) await client.append(globalThis.document ? "${names.page}" : "${names.worker}", number);
+    await Promise.all(${JSON.stringify(many)}.map((name) => client.append(name, 1)));
     if (globalThis.document) new Worker("/main.js", { type: "module" });
     else await fetch("/report");`;
   const site = await relay(t, ({ url }) => {
@@ -74,6 +76,8 @@ test("the appends of a page or a worker to another origin share one preflight", 
   for (const name of Object.values(names)) {
     assert.deepEqual(api.requests.filter(({ url }) => url.endsWith(name)).map(({ method }) => method), ["OPTIONS", ...Array(5).fill("POST")]);
   }
+  assert.deepEqual(api.requests.filter(({ method, url }) => method === "POST" && !Object.values(names).some((name) => url.endsWith(name))).map(({ url }) => url), Array(4).fill("/v1/writes"));
+  for (const name of many) assert.deepEqual(await valuesOf(name), [1, 1]);
 });
 
 test("a page watches a prefix over a connection that breaks inside an event", async (t) => {

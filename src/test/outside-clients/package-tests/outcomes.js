@@ -8,7 +8,7 @@ import { describe, test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { runInNewContext } from "node:vm";
 import { NOW, NotFoundError, ReplogError, StreamClosedError } from "replog";
-import { CHECKOUT, NODE, TOKEN, connect, direct, html, listen, problem, relay, streamOf, unusedUrl, valuesOf } from "./support.js";
+import { CHECKOUT, NODE, TOKEN, connect, direct, html, isShared, listen, problem, relay, streamOf, streamsOf, unusedUrl, valuesOf } from "./support.js";
 
 const { answers, cases } = JSON.parse(readFileSync(`${CHECKOUT}/src/test/resources/client-outcomes.json`, "utf8"));
 const ERRORS = {
@@ -95,6 +95,33 @@ test("a write that is stored on a reused connection, which then ends, is not cal
     await assert.rejects(client.append(name, 4), { name: "UnavailableError" }, `${afterwards}`);
     assert.deepEqual(await valuesOf(name), [1, 2, 3]);
   }
+});
+
+test("32 callers need at most one request for 8 appends", async (t) => {
+  const [names, { url, requests }] = [await streamsOf(32), await relay(t)];
+  const [client, values] = [connect({ urls: url }), Array.from({ length: 20 }, (_, index) => index)];
+  await Promise.all(names.map(async (name) => {
+    for (const value of values) await client.append(name, value);
+  }));
+  assert.ok(requests.length <= (32 * 20) / 8, `${requests.length} requests`);
+  for (const name of names) assert.deepEqual(await valuesOf(name), values);
+});
+
+test("shared writes that are stored on a reused connection, which then ends, are not called unavailable", async (t) => {
+  const busy = { status: 503, problem: JSON.parse(problem(503, "overloaded").body) };
+  const [names, bodies] = [await streamsOf(4), new Set()];
+  const { url, requests } = await relay(t, async ({ body, forward }) => {
+    if (!body.includes('"resent"')) return undefined;
+    if (bodies.has(body)) return { status: 200, body: JSON.stringify({ results: [busy, busy] }) };
+    bodies.add(body);
+    await forward();
+    return "drop";
+  });
+  const client = connect({ urls: url, patienceMs: 0 });
+  for (const value of [1, 2]) await Promise.all(names.map((name) => client.append(name, value)));
+  await Promise.all(names.map((name) => assert.rejects(client.append(name, "resent"), { name: "OutcomeUnknownError", stream: name })));
+  assert.ok(requests.every(isShared));
+  for (const name of names) assert.deepEqual(await valuesOf(name), [1, 2, "resent"]);
 });
 
 test("a delete whose reused connection ends spares a new stream", async (t) => {

@@ -1,11 +1,11 @@
 // A client's one id serves all streams, and each append is still stored once and in order.
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { connect, direct, relay, streamOf, valuesOf } from "./support.js";
+import { connect, direct, isShared, relay, streamOf, valuesOf, writesOf } from "./support.js";
 
 const MARKED = /^replog:[0-9a-f]{32}$/;
 const UNKNOWN = { name: "OutcomeUnknownError" };
-const idsOf = (requests) => [...new Set(requests.map(({ headers }) => headers["producer-id"]))];
+const idsOf = (requests) => [...new Set(requests.flatMap(writesOf).map(({ producer, headers }) => producer?.id ?? headers["producer-id"]))];
 
 /** Makes a stream forget its producers. */
 async function recreate(name) {
@@ -15,7 +15,11 @@ async function recreate(name) {
 
 /** Makes a client forget its streams. Its relay must answer for the streams "elsewhere". */
 const appendElsewhere = (client) => Promise.all(Array.from({ length: 1000 }, (_, number) => client.append(`elsewhere/${number}`, 1)));
-const answerElsewhere = ({ url }) => (url.includes("/elsewhere/") ? { status: 200, headers: { "stream-next-offset": "1" }, body: "" } : undefined);
+
+function answerElsewhere(request) {
+  if (isShared(request)) return { status: 200, body: JSON.stringify({ results: writesOf(request).map(() => ({ status: 200, offset: "1" })) }) };
+  return request.url.includes("/elsewhere/") ? { status: 200, headers: { "stream-next-offset": "1" }, body: "" } : undefined;
+}
 
 test("only a client that gives up within five minutes marks its id, and no key is a marked id", async (t) => {
   const [name, { url, requests }] = [await streamOf(), await relay(t)];

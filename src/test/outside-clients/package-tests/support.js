@@ -35,6 +35,18 @@ export async function streamOf(...values) {
   return name;
 }
 
+/** Creates empty streams under a new prefix. */
+export async function streamsOf(count) {
+  const prefix = `typescript/${randomUUID()}/`;
+  const names = Array.from({ length: count }, (_, index) => prefix + index);
+  await Promise.all(names.map((name) => direct.create(name)));
+  return names;
+}
+
+export const isShared = ({ method, url }) => method === "POST" && url === "/v1/writes";
+/** Returns the writes of a shared request, and any other request as it is. */
+export const writesOf = (request) => (isShared(request) ? JSON.parse(request.body).writes : [request]);
+
 export async function eventually(condition) {
   for (const end = Date.now() + 90_000; !(await condition()); await sleep(10)) assert.ok(Date.now() < end, `never true: ${condition}`);
 }

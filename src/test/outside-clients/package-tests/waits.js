@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect, direct, eventually, never, node, problem, project, relay, streamOf, valuesOf } from "./support.js";
+import { connect, direct, eventually, never, node, problem, project, relay, streamOf, valuesOf, writesOf } from "./support.js";
 
 const times = (count, each) => Array.from({ length: count }, (_, index) => each(index));
 const namesOf = async (calls) => (await Promise.allSettled(calls)).map(({ reason }) => reason?.name);
@@ -34,7 +34,7 @@ test("a signal ends each call on a silent connection, and leaves no socket", asy
   const { url, requests, sockets } = await relay(t, never);
   const end = new AbortController();
   const calls = startAll(connect({ urls: url }), end.signal);
-  await eventually(() => requests.length >= calls.length);
+  await eventually(() => requests.flatMap(writesOf).length >= calls.length);
   const used = [...sockets];
   assert.equal(getEventListeners(end.signal, "abort").length, 1);
   end.abort();
@@ -51,10 +51,10 @@ test("a signal ends each call that has not left, or waits for a token or for Ret
 
   const end = new AbortController();
   let answered = 0;
-  const whole = async (...args) => {
-    const response = await fetch(...args);
+  const whole = async (target, init) => {
+    const response = await fetch(target, init);
     const body = await response.arrayBuffer();
-    answered++;
+    answered += writesOf({ ...init, url: new URL(target).pathname }).length;
     return { status: response.status, headers: response.headers, arrayBuffer: async () => body };
   };
   const calls = startAll(connect({ urls: url, patienceMs: Infinity, fetch: whole }), end.signal);

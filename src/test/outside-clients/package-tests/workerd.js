@@ -7,7 +7,7 @@ import { createInterface } from "node:readline";
 import { describe, test } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import workerd from "workerd";
-import { LIBRARIES, TOKEN, eventually, never, project, relay, streamOf, valuesOf } from "./support.js";
+import { LIBRARIES, TOKEN, eventually, isShared, never, project, relay, streamOf, streamsOf, valuesOf, writesOf } from "./support.js";
 
 const range = (length) => Array.from({ length }, (_, number) => number);
 
@@ -23,6 +23,7 @@ const workerOf = (url) => `
   const outcomeOf = (call) => call.then(() => "stored", (error) => error.name + ": " + error.message);
   const actions = {
     append: (name, value) => client.append(name, value),
+    each: (names, value) => Promise.all(names.map((name) => client.append(name, value))),
     later: (name, value, context) => context.waitUntil(client.append(name, value)),
     all: (name, values) => Promise.all([...values.map((value) => client.append(name, value)), client.closeStream(name)]),
     abandon: (name, values) => (values.forEach((value, index) => client.append(Array.isArray(name) ? name[index] : name, value)), pause(300)),
@@ -114,11 +115,22 @@ for (const date of ["2024-10-14", "2026-12-01"]) {
   });
 }
 
+test("the appends of a request share one subrequest, and neither join nor await those of another request", async (t) => {
+  const [ask, names] = [await start(t, "2026-12-01"), await streamsOf(40)];
+  const groups = range(5).map((group) => names.slice(8 * group, 8 * group + 8));
+  await ask("append", await streamOf(), "with a token");
+  for (const group of groups.slice(0, 2)) await ask("abandon", group, Array(8).fill("lost"));
+  await Promise.all(groups.slice(2).map((group, number) => ask("each", group, number)));
+  assert.deepEqual(ask.requests.filter(isShared).map((request) => writesOf(request).map(({ stream }) => stream)).sort(), groups.toSorted());
+  await ask("each", groups[0], "next");
+  for (const [index, name] of names.entries()) assert.deepEqual(await valuesOf(name), [["next"], [], [0], [1], [2]][Math.floor(index / 8)]);
+});
+
 test("ended requests keep neither the token function nor the places of the open requests", async (t) => {
   const [ask, name] = [await start(t, "2026-12-01"), await streamOf()];
   await ask("abandonToken", `${name}/other`);
   await ask("append", name, 1);
-  await ask("abandon", range(70).map((number) => `${name}/${number}`), Array(70).fill("lost"));
+  await ask("abandon", range(70).map((number) => `${name}/${number}`), Array(70).fill(["lost", "x".repeat(20_000)])); // too long to share
   await ask("append", name, 2);
   assert.deepEqual(await valuesOf(name), [1, 2]);
 });

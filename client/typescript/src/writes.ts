@@ -1,0 +1,65 @@
+// The format of POST /v1/writes. A write whose meaning could differ from that of its own request gets no text here, and so goes alone.
+import { type Problem, ReplogError } from "./errors.js";
+import { type Answer, documentOf } from "./outcomes.js";
+import type { Numbers } from "./producer.js";
+import { type Content, JSON_TYPE } from "./values.js";
+
+/** What the node has answered to one write. */
+export interface Result {
+  status: number;
+  offset?: string;
+  receipt?: string;
+  closed?: boolean;
+  retryAfter?: number;
+  problem?: Problem;
+}
+
+/** A longer body gains little from company. */
+const LONGEST_BODY = 16_384;
+/** A header keeps such a text as it is. */
+const PLAIN = /^[\w+./-]+(; ?[\w-]+=[\w-]+)?$/;
+const WHOLE_NUMBER = /^[1-9]\d{0,14}$/;
+const MEMBERS: Record<string, Exclude<keyof Result, "problem"> | undefined> = { "Stream-Next-Offset": "offset", "Replog-Receipt": "receipt", "Stream-Closed": "closed", "Retry-After": "retryAfter" };
+const NO_BODY = new Uint8Array();
+
+export function appendOf(stream: string, { body, type }: Content, at: string | undefined, { id, epoch, number }: Numbers): string | undefined {
+  if (body.length === 0 || body.length > LONGEST_BODY || !PLAIN.test(type) || (at !== undefined && !PLAIN.test(at))) return undefined;
+  const data = typeof body === "string" && type === JSON_TYPE ? `"append":${body}` : `"base64":"${base64Of(body)}","contentType":"${type}"`;
+  const condition = at === undefined ? "" : `,"at":"${at}"`;
+  return `{"stream":${JSON.stringify(stream)},${data}${condition},"producer":{"id":"${id}","epoch":${epoch},"seq":${number}}}`;
+}
+
+/** Takes the numbers as the texts of their headers, because JSON would turn NaN into "no limit". */
+export function creationOf(stream: string, contentType: string, numbers: Record<string, string | undefined>): string | undefined {
+  const given = Object.entries(numbers).filter(([, text]) => text !== undefined) as [string, string][];
+  if (!PLAIN.test(contentType) || !given.every(([, text]) => WHOLE_NUMBER.test(text))) return undefined;
+  return `{"stream":${JSON.stringify(stream)},"create":{"contentType":"${contentType}"${given.map(([name, text]) => `,"${name}":${text}`).join("")}}}`;
+}
+
+export function positionOf(stream: string, reader: string, from: string, position: string): string {
+  return JSON.stringify({ stream, reader, from, position });
+}
+
+export function bodyOf(writes: string[]): string {
+  return `{"writes":[${writes.join()}]}`;
+}
+
+export function resultsOf(answer: Answer, count: number): Result[] {
+  const { results } = documentOf<{ results: (Result | null)[] }>(answer, "results");
+  if (results.length !== count || !results.every((result) => typeof result?.status === "number")) throw new ReplogError(`the response does not have ${count} results`);
+  return results as Result[];
+}
+
+/** Returns the response that the write would have got alone. */
+export function answerOf(result: Result): Answer {
+  const get = (header: string) => {
+    const member = MEMBERS[header];
+    return (member && result[member]?.toString()) ?? null;
+  };
+  return { status: result.status, headers: { get, has: (header) => get(header) !== null }, body: NO_BODY, problem: result.problem, isShared: true };
+}
+
+function base64Of(body: Content["body"]): string {
+  const bytes = typeof body === "string" ? new TextEncoder().encode(body) : body;
+  return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+}

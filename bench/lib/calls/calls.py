@@ -1,5 +1,6 @@
 """Times the calls of the Python library and of redis-py for bench/calls, which describes the arguments and the lines."""
 import asyncio
+import functools
 import itertools
 import json
 import sys
@@ -131,12 +132,11 @@ def work(prefix: str, concurrency: int) -> float:
             loop.call_soon_threadsafe(all_handled.set)
 
     async def run() -> float:
-        arguments = "bench", prefix, handle
-        working = asyncio.ensure_future(worker.work(*arguments, concurrency=concurrency) if IS_ASYNC
-                                        else asyncio.to_thread(worker.work, *arguments, concurrency=concurrency))
+        start: Call = functools.partial(worker.work, "bench", prefix, handle, concurrency=concurrency)
+        working = asyncio.ensure_future(start() if IS_ASYNC else asyncio.to_thread(start))
         working.add_done_callback(lambda _: all_handled.set())
         await all_handled.wait()
-        while not working.done() and await asyncio.to_thread(backlog, prefix):
+        while not working.done() and await asyncio.to_thread(has_jobs, prefix):
             pass
         end = time.perf_counter()
         await result(worker.aclose() if IS_ASYNC else worker.close())
@@ -146,9 +146,9 @@ def work(prefix: str, concurrency: int) -> float:
     return loop.run_until_complete(run())
 
 
-def backlog(prefix: str) -> int:
+def has_jobs(prefix: str) -> bool:
     with urllib.request.urlopen(f"{URL}/v1/pools/bench?prefix={prefix}") as response:
-        return int(json.load(response)["appends"])
+        return bool(json.load(response)["appends"])
 
 
 for line in sys.stdin:

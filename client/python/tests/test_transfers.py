@@ -3,12 +3,14 @@
 import asyncio
 import gc
 import inspect
+import json
 import time
 import tracemalloc
 from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 from unittest import mock
+from urllib.parse import parse_qs, urlsplit
 
 from support import TOKEN, URL, Reply, Test, first_then_node
 
@@ -59,6 +61,23 @@ class Blocking(Test):
     def test_nor_after_a_deadline(self):
         relay = self.relay(lambda request: request.stay_silent())
         self.assert_frees(relay.url, lambda client: client.append(self.name, bytes(SIZE), deadline=0.5))
+
+    def test_pages_of_messages_grow_within_a_bound_on_their_bytes(self):
+        def answer(request):
+            query = {name: value for name, (value,) in parse_qs(urlsplit(request.path).query).items()}
+            first, limit = int(query["from"]), int(query["limit"])
+            limits.append(limit)
+            body = json.dumps({"from": first, "messages": texts[first : first + limit]}).encode()
+            return Reply(200, {"Content-Type": "application/json"}, body)
+
+        async def read():
+            async with replog.AsyncClient(url) as client:
+                return [message async for message in client.read_messages(0)]
+
+        texts, limits, url = ["short"] * 2304 + ["x" * 10_000] * 1000, [], self.relay(answer).url
+        messages = asyncio.run(read()) if self.is_async else self.client(url).read_messages(0)
+        self.assertEqual([(one.sequence, one.text) for one in messages], list(enumerate(texts)))
+        self.assertEqual(limits, [256, 2048, 8192, 256, 256, 256, 256, 256])
 
     def test_the_timeout_measures_silence_and_a_deadline_the_whole_call(self):
         def trickle(request):

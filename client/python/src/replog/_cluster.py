@@ -30,7 +30,7 @@ from ._gates import Gate
 from ._membership import HEADER, Membership
 from ._outages import Outages
 from ._outcomes import Failure, refusal, unreadable
-from ._runtime import Interrupted
+from ._runtime import Alarm, Interrupted
 from ._seen import SeenStreams
 from ._sharing import Pool, Seat
 from ._transport import Transport
@@ -75,7 +75,7 @@ def limit_after_cancellation() -> float:
     return time.monotonic() + EXIT_SECONDS
 
 
-@dataclass
+@dataclass(slots=True)
 class Request:
     """A request, and the rules for repeating it."""
 
@@ -94,6 +94,7 @@ class Request:
     doubt: Stopwatch | None = None  # since the first such attempt began; a node remembers it only for a while
     body_after: Callable[[Request, ReplogError], bytes] | None = None  # returns the body of the next attempt
     wants_events: bool = False  # an event stream arrives unread, as an EventStream that the caller must close
+    max_bytes: float = math.inf  # a longer response raises TooLong
     timeout: float = 50  # longer than a node waits for a majority or its archive
     until: float = math.inf  # the deadline
     patience: float | None = None  # in place of the client's
@@ -175,23 +176,30 @@ class Cluster:
     @asynccontextmanager
     async def queue(self, request: Request, name: Hashable, width: int) -> AsyncIterator[None]:
         """Waits until fewer than `width` earlier requests with this name run."""
-        gate, arrival = self.transport.gate(name, width), time.monotonic()
-        patience = max(self.patience, _LEAST_PATIENCE_IN_QUEUE)
-        with self.transport.alarm() as alarm, gate.place(alarm) as must_wait:
-            while must_wait:
-                self._check_time(request)
-                since, now = min(request.failing_since, max(arrival, gate.failing_since)), time.monotonic()
-                if alarm.has_rung:
-                    request.failing_since = since
-                    break
-                if now >= since + patience:
-                    raise named(UnavailableError, "no node has served the calls ahead of this one", request.stream)
-                await alarm.wait(min(request.until, min(since, now) + patience))
+        gate, alarm = self.transport.gate(name, width), self.runtime.alarm()
+        try:
+            if gate.enter(alarm):
+                with self.transport.alarm(alarm=alarm):
+                    await self._wait_at(gate, alarm, request)
             request.gates.append(gate)
             try:
                 yield
             finally:
                 request.gates.remove(gate)
+        finally:
+            gate.leave(alarm)
+
+    async def _wait_at(self, gate: Gate, alarm: Alarm, request: Request) -> None:
+        arrival, patience = time.monotonic(), max(self.patience, _LEAST_PATIENCE_IN_QUEUE)
+        while True:
+            self._check_time(request)
+            since, now = min(request.failing_since, max(arrival, gate.failing_since)), time.monotonic()
+            if alarm.has_rung:
+                request.failing_since = since
+                return
+            if now >= since + patience:
+                raise named(UnavailableError, "no node has served the calls ahead of this one", request.stream)
+            await alarm.wait(min(request.until, min(since, now) + patience))
 
     async def send[T](self, request: Request, parse: Callable[[httpx.Response], T]) -> T:
         """Returns the first response of 2xx, as `parse` reads it.
@@ -321,7 +329,7 @@ class Cluster:
     ) -> T | Failure:
         """Sends the attempt in a shared request if it has company, and otherwise alone."""
         kind = url, request.lane, request.outlives_close
-        pool = self.transport.pool(kind, lambda: Pool(self.runtime, partial(self._send_writes, *kind), _crash))
+        pool = self.transport.pool(kind, lambda: self._new_pool(*kind))
         seat: Seat[Result | Failure] = Seat(write, request.until, request.linger, self.runtime.alarm())
         stopwatch = Stopwatch()
         try:
@@ -341,6 +349,10 @@ class Cluster:
         _note_doubt(request, result, stopwatch)
         _note_at_gates(request, result)
         return result
+
+    def _new_pool(self, url: str, lane: str | None, outlives_close: bool) -> Pool[Result | Failure]:
+        """Finishes have no lane. One request may take them all, because their worker meanwhile claims more."""
+        return Pool(self.runtime, partial(self._send_writes, url, lane, outlives_close), _crash, splits=bool(lane))
 
     async def _send_writes(
         self, url: str, lane: str | None, outlives_close: bool, writes: list[bytes], end: float
@@ -389,11 +401,10 @@ class Cluster:
     ) -> T | Failure:
         query = {name: value for name, value in request.query.items() if value is not None}
         limits = request.timeout, self._until(request), request.outlives_close
-        parts: dict[str, Any] = {"params": query, "headers": headers, "content": request.body}
+        parts: dict[str, Any] = {"params": query or None, "headers": headers, "content": request.body}
+        parts |= {"wants_events": request.wants_events, "max_bytes": request.max_bytes}
         try:
-            response = await self.transport.exchange(
-                url, request.method, request.path, *limits, wants_events=request.wants_events, **parts
-            )
+            response = await self.transport.exchange(url, request.method, request.path, *limits, **parts)
         except ValueError, httpx.InvalidURL:  # the request's own fault
             raise
         except BaseException as error:  # also a cancellation, which is how asyncio's timeouts end a call

@@ -3,9 +3,11 @@
 Requests take the whole way through httpx, because mocks and tracers hook into it at different depths.
 """
 
+import math
 import ssl
 from collections.abc import AsyncIterator, Callable, Iterator
 from contextlib import aclosing, closing, suppress
+from functools import lru_cache
 from http.cookiejar import CookieJar
 from typing import Any, Final
 
@@ -22,6 +24,7 @@ _CONNECT_TIMEOUT = 5
 _HEADERS = {"Accept-Encoding": "gzip", "User-Agent": "replog-python"}
 _LIMITS = httpx.Limits(max_connections=1, keepalive_expiry=None)
 _NOT_SENT = httpx.ConnectError, httpx.ConnectTimeout, httpx.ProxyError
+_parsed = lru_cache(maxsize=256)(httpx.URL)
 
 
 class NoResponse(Exception):
@@ -29,6 +32,10 @@ class NoResponse(Exception):
         super().__init__(text)
         self.was_sent = was_sent
         self.is_untrusted = is_untrusted  # the client has rejected the server's certificate
+
+
+class TooLong(ValueError):
+    """The response has more bytes than its request allows."""
 
 
 class Connection:
@@ -51,14 +58,15 @@ class Connection:
         )
 
     async def exchange(
-        self, method: str, path: str, timeout: float, until: float, wants_events: bool, **parts: Any
+        self, method: str, path: str, timeout: float, until: float, wants_events: bool, max_bytes: float, **parts: Any
     ) -> httpx.Response:
         """Reads the whole response. Only an event stream that the caller wants stays unread, and so open."""
         self.socket.begin_call(until)
         self.socket.timeout = self._network.timeout = timeout
+        self._network.bytes_left = max_bytes
         response = None
         try:
-            request = self._http.build_request(method, self.url + path, **parts)
+            request = self._http.build_request(method, _parsed(self.url + path), **parts)
             if isinstance(self._http, httpx.AsyncClient):
                 response = await self._http.send(request, stream=True)
             else:
@@ -119,6 +127,7 @@ class _Network(httpcore.AsyncNetworkBackend, httpcore.AsyncNetworkStream):
         """Nothing but handshakes has left."""
         self.is_untrusted = False
         self.timeout = 0.0
+        self.bytes_left = math.inf
         self._socket = socket
         self._top: Socket | Tls = socket
         self._proxied_host = proxied_host
@@ -154,9 +163,13 @@ class _Network(httpcore.AsyncNetworkBackend, httpcore.AsyncNetworkStream):
         try:
             with suppress(ConnectionError):  # a node may refuse a request before it has read the body
                 await self._top.write(data)
-            return await self._top.read()
+            received = await self._top.read()
         except OSError as error:
             raise _translated(error, httpcore.ReadError, httpcore.ReadTimeout) from error
+        self.bytes_left -= len(received)
+        if self.bytes_left < 0:
+            raise TooLong
+        return received
 
     async def aclose(self) -> None:
         self._socket.close()

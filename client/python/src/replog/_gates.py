@@ -4,8 +4,6 @@ import math
 import threading
 import time
 from collections import OrderedDict
-from collections.abc import Iterator
-from contextlib import contextmanager
 from itertools import islice
 
 from ._runtime import Alarm
@@ -21,21 +19,19 @@ class Gate:
         self._lock = threading.RLock()
         self._calls: OrderedDict[Alarm, None] = OrderedDict()
 
-    @contextmanager
-    def place(self, alarm: Alarm) -> Iterator[bool]:
-        """Yields whether the call must wait for its alarm."""
-        try:
-            with self._lock:
-                self._calls[alarm] = None
-                must_wait = len(self._calls) > self._width
-            yield must_wait
-        finally:
-            with self._lock:
-                was_running = alarm in islice(self._calls, self._width)
-                self._calls.pop(alarm, None)
-                following = next(islice(self._calls, self._width - 1, None), None)
-            if was_running and following:
-                following.ring()
+    def enter(self, alarm: Alarm) -> bool:
+        """Returns whether the call must wait for its alarm. The call must `leave`, also after an exception."""
+        with self._lock:
+            self._calls[alarm] = None
+            return len(self._calls) > self._width
+
+    def leave(self, alarm: Alarm) -> None:
+        with self._lock:
+            lets_one_in = len(self._calls) > self._width and alarm in islice(self._calls, self._width)
+            self._calls.pop(alarm, None)
+            following = next(islice(self._calls, self._width - 1, None), None) if lets_one_in else None
+        if following:
+            following.ring()
 
     def note(self, is_failing: bool) -> None:
         self.failing_since = min(self.failing_since, time.monotonic()) if is_failing else math.inf

@@ -9,10 +9,15 @@ from typing import Literal
 import httpx
 
 from ._cluster import Cluster, Request, until
+from ._connection import TooLong
 from ._errors import OutcomeUnknownError
 from ._pages import JSON
 from ._producers import Key, text_of_key
 from ._repetitions import Repetitions
+
+_LEAST_PAGE, _MOST_PAGE = 256, 8192  # messages
+_PAGE_BYTES = 1 << 20
+_MAX_BYTES_OF_GROWN_PAGE = 8 << 20
 
 
 @dataclass(frozen=True)
@@ -53,16 +58,24 @@ async def read_messages(
     deadline: float | None = None,
 ) -> AsyncIterator[Message]:
     """Yields the log's messages from the sequence `start` to the end."""
-    end = until(deadline)
+    end, limit = until(deadline), _LEAST_PAGE
     while True:
-        query = {"from": start, "concern": concern, "limit": 256, "show": "messages"}
+        query = {"from": start, "concern": concern, "limit": limit, "show": "messages"}
         request = Request("GET", "/messages", query, {"Accept": JSON}, until=end)
-        messages = await cluster.send(request, _messages)
+        if limit > _LEAST_PAGE:  # without compression, the bytes on the connection are those in memory
+            request.headers = {"Accept": JSON, "Accept-Encoding": "identity"}
+            request.max_bytes = _MAX_BYTES_OF_GROWN_PAGE
+        try:
+            messages, size = await cluster.send(request, lambda response: (_messages(response), len(response.content)))
+        except TooLong:  # long messages follow short ones
+            limit = _LEAST_PAGE
+            continue
         if not messages:
             return
         for message in messages:
             yield message
         start = messages[-1].sequence + 1
+        limit = max(_LEAST_PAGE, min(8 * len(messages), _PAGE_BYTES * len(messages) // size, _MOST_PAGE))
 
 
 def _messages(response: httpx.Response) -> list[Message]:

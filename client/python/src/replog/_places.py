@@ -29,6 +29,7 @@ class Places:
         self._handling: set[Handling] = set()
         self._unfinished: set[Handling] = set()
         self._alarm = runtime.alarm()
+        self._wanted = 1  # this many free places ring the alarm
 
     async def serve(self, claim: Callable[[], Awaitable[None]]) -> None:
         """Runs `claim`, which starts the jobs, and waits for these. An interruption aborts them first."""
@@ -48,13 +49,13 @@ class Places:
 
     async def await_free(self) -> int:
         """Returns the number of free places. While most are taken, it waits a moment for more."""
-        end = math.inf
+        end, self._wanted = math.inf, 1
         while True:
             self._alarm = self._runtime.alarm()
-            free = min(self._count - len(self._handling), 2 * self._count - len(self._unfinished))
-            if free:
+            if free := self._free():
+                self._wanted = math.ceil(self._count / 2)
                 end = min(end, (now := time.monotonic()) + _LINGER)
-                if 2 * free >= self._count or now >= end:
+                if free >= self._wanted or now >= end:
                     return free
             await self._alarm.wait(end)
 
@@ -77,7 +78,7 @@ class Places:
             self._note(error)
             self._unfinished.discard(job)
         self._handling.discard(job)
-        self._alarm.wake()
+        self._wake_claimer()
 
     async def _end(self, job: Handling, ending: Callable[[], Awaitable[None]]) -> None:
         try:
@@ -85,7 +86,14 @@ class Places:
         except BaseException as error:
             self._note(error)
         self._unfinished.discard(job)
-        self._alarm.wake()
+        self._wake_claimer()
+
+    def _free(self) -> int:
+        return min(self._count - len(self._handling), 2 * self._count - len(self._unfinished))
+
+    def _wake_claimer(self) -> None:
+        if not self._alarm.has_rung and self._free() >= self._wanted:
+            self._alarm.wake()
 
     def _note(self, error: BaseException) -> None:
         if isinstance(error, asyncio.CancelledError) and self._runtime.loop():  # it ends only this job's task

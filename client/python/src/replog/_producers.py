@@ -90,6 +90,8 @@ class Producers:
 
     def _free_id(self, name: str) -> str | None:
         """Prefers an id whose last outcome is unknown, above all to this thread, and then the oldest id."""
+        if len(self._ids) == 1:
+            return None if (name, self._ids[0]) in self._busy else self._ids[0]
 
         def rank(id_: str) -> tuple[bool, bool]:
             doubter = producer.doubter if (producer := self._idle.get((name, id_))) else None

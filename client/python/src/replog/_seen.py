@@ -1,7 +1,6 @@
 """The streams that a client has last seen exist."""
 
 from collections import OrderedDict
-from contextlib import suppress
 
 _MAX_STREAMS = 10_000
 
@@ -10,6 +9,8 @@ class SeenStreams:
     """Threads may share it. It has no lock, which a fork could inherit."""
 
     def __init__(self) -> None:
+        self.expects_new = False
+        """The last creation before an append has made a new stream, and has shared its request."""
         self._names: OrderedDict[str, None] = OrderedDict()  # the oldest first
 
     def __contains__(self, name: str) -> bool:
@@ -20,7 +21,9 @@ class SeenStreams:
             self._names.pop(name, None)
             return
         self._names[name] = None
-        with suppress(KeyError):  # another thread has removed it
+        try:
             self._names.move_to_end(name)
             if len(self._names) > _MAX_STREAMS:
                 self._names.popitem(last=False)
+        except KeyError:  # another thread has removed it; `suppress` would cost more than all the rest
+            return

@@ -51,8 +51,8 @@ class _Flight:
 class Pool[T]:
     """The attempts of one event loop, or of all threads, that may share a request.
 
-    A request leaves when about as many attempts wait as are under way, and takes at most half of them all. So the
-    program prepares one request while the nodes work on another.
+    A request leaves when about as many attempts wait as are under way. With `splits`, it takes at most half of them
+    all, so that the program prepares one request while the nodes work on another.
 
     A task or a thread of its own sends each shared request, so no caller's deadline, cancellation or KeyboardInterrupt
     ends it for the others. `send` returns an answer for each write, or None where that write must go alone.
@@ -63,10 +63,12 @@ class Pool[T]:
         runtime: Runtime,
         send: Callable[[list[bytes], float], Awaitable[Sequence[T | None]]],
         answer_to_crash: Callable[[BaseException], T],
+        splits: bool,
     ) -> None:
         self._runtime, self._send, self._answer_to_crash = runtime, send, answer_to_crash
+        self._splits = splits
         self._is_on_loop = bool(runtime.loop())
-        self._lock = threading.Lock()
+        self._lock = threading.RLock()
         self._waiting: OrderedDict[Seat[T], None] = OrderedDict()
         self._not_before = math.inf  # the earliest end of a waiting attempt's `linger`
         self._is_looking = False  # a task waits for one round of the loop, to see whether it is alone
@@ -76,8 +78,9 @@ class Pool[T]:
 
     async def ride(self, seat: Seat[T]) -> None:
         """Returns when the seat has its answer, must go alone, or has no time left. The caller must then `leave`."""
-        # A signal handler may have interrupted the lock's holder.
-        if not (self._lock.locked() or self._waiting or self._is_looking or seat.linger) and self._are_enough(1):
+        if self._lock._is_owned():  # type: ignore[attr-defined]  # a signal handler or a finalizer has interrupted it
+            return
+        if not (self._waiting or self._is_looking or seat.linger) and self._are_enough(1):
             if self._is_on_loop:
                 self._is_looking = True
                 try:
@@ -209,7 +212,8 @@ class Pool[T]:
             await alarm.wait(end)
 
     def _take(self, flight: _Flight) -> list[Seat[T]]:
-        most = min(max(_FEW_WRITES, (len(self._waiting) + self._under_way() + 1) // 2), _MAX_WRITES)
+        half = max(_FEW_WRITES, (len(self._waiting) + self._under_way() + 1) // 2)
+        most = min(half, _MAX_WRITES) if self._splits else _MAX_WRITES
         seats: list[Seat[T]] = []
         size = 0
         for seat in self._waiting:

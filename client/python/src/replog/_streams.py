@@ -2,8 +2,8 @@
 
 import asyncio
 import math
-from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterable, Mapping
-from contextlib import asynccontextmanager, nullcontext, suppress
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
+from contextlib import AbstractAsyncContextManager, nullcontext, suppress
 from functools import partial
 from typing import Any, TypedDict
 
@@ -29,7 +29,7 @@ from ._json import ToJson, decode
 from ._outcomes import is_framed
 from ._pages import BEGINNING, JSON, NOW, Page, page_of, path_of, poll
 from ._producers import Key, Producer, producer_of_key
-from ._writes import Content, Result, append_write, creation_write
+from ._writes import MAX_BODY, Content, Result, append_write, creation_write
 
 
 class StreamSettings(TypedDict, total=False):
@@ -159,6 +159,8 @@ async def append(
     request.body, request.headers = content.body, {"Content-Type": content.type, "If-Match": at}
     async with turn(cluster, name, request):
         await await_producers(cluster, name, request.until)
+        if settings is not None and cluster.seen.expects_new and name not in cluster.seen and not at:
+            await _create_ahead(cluster, name, content, settings, request)
         response = await _send_once(cluster, name, request, content, producer, settings)
     if at and response.status_code == 204:
         # A duplicate gets the stream's end. A caller that went on from there would overlook the appends of others.
@@ -289,14 +291,9 @@ def after_earlier_tasks[T](write: Callable[[], Awaitable[T]]) -> Coroutine[Any, 
     return run()
 
 
-@asynccontextmanager
-async def turn(cluster: Cluster, name: str, request: Request) -> AsyncIterator[None]:
+def turn(cluster: Cluster, name: str, request: Request) -> AbstractAsyncContextManager[None]:
     """Waits for the earlier writes of this event loop to the stream. The calls of threads have no order."""
-    if not cluster.runtime.loop():
-        yield
-        return
-    async with cluster.queue(request, ("writes to", name), 1):
-        yield
+    return cluster.queue(request, ("writes to", name), 1) if cluster.runtime.loop() else nullcontext()
 
 
 async def await_producers(cluster: Cluster, name: str, end: float) -> None:
@@ -374,6 +371,19 @@ async def _is_absent(cluster: Cluster, name: str, end: float) -> bool:
     return False
 
 
+async def _create_ahead(
+    cluster: Cluster, name: str, content: Content, settings: StreamSettings, append: Request
+) -> None:
+    """Spares an append its 404, unless a node might refuse the content, which would leave an empty stream."""
+    if content.is_checked and len(b"[]") < len(content.body) <= MAX_BODY:
+        try:
+            await _create_if_absent(cluster, name, content.type, settings, append)
+        except ReplogError as error:
+            # After a refusal, the append may still find its stream.
+            if error.status is None or isinstance(error, UnavailableError):
+                raise
+
+
 async def _create_if_absent(
     cluster: Cluster, name: str, content_type: str, settings: StreamSettings, append: Request
 ) -> ReplogError | None:
@@ -400,7 +410,12 @@ async def _create(cluster: Cluster, name: str, content_type: str, settings: Stre
     request.headers = {"Content-Type": content_type, **numbers}
     if not request.is_write and not request.limit:  # it comes before an append
         request.write = creation_write(name, content_type, numbers)
-    response = await cluster.send(request, _with_offset)
+    is_new = False
+    try:
+        response = await cluster.send(request, _with_offset)
+        is_new = isinstance(response, Result) and response.status_code == 201
+    finally:
+        cluster.seen.expects_new = is_new
     if not isinstance(response, Result) and any(cap in numbers and cap not in response.headers for cap in caps):
         raise ReplogError(f"{name} exists without its caps: a proxy has dropped their headers", {}, name)
 

@@ -124,9 +124,9 @@ class Transport:
             return process.pools.setdefault(key, new())
 
     @contextmanager
-    def alarm(self, outlives_close: bool = False) -> Iterator[Alarm]:
-        """Yields an alarm that also rings when the client is closed."""
-        alarms, alarm = self._process().alarms, self.runtime.alarm()
+    def alarm(self, outlives_close: bool = False, alarm: Alarm | None = None) -> Iterator[Alarm]:
+        """Yields this alarm or a new one, which meanwhile also rings when the client is closed."""
+        alarms, alarm = self._process().alarms, alarm or self.runtime.alarm()
         try:
             if not outlives_close:
                 alarms.add(alarm)

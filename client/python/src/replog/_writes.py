@@ -10,7 +10,7 @@ from typing import Any, NamedTuple
 from ._json import to_json
 from ._producers import Producer
 
-_MAX_BODY = 16 * 1024
+MAX_BODY = 16 * 1024
 _MAX_TEXT = 1024  # so that each write fits into a request
 
 # httpx or the node may treat other values of a header differently from a member of JSON.
@@ -52,7 +52,7 @@ class Result:
 
 
 def append_write(name: str, content: Content, at: str | None, producer: Producer) -> bytes | None:
-    if not 0 < len(content.body) <= _MAX_BODY or len(name) > _MAX_TEXT:
+    if not 0 < len(content.body) <= MAX_BODY or len(name) > _MAX_TEXT:
         return None
     if content.is_checked:
         data = b'"append":' + content.body

@@ -1014,6 +1014,10 @@ paths:
             Leases up to this many streams, and answers with the array pages. The claim waits only for the first page.
             Several pages have at most 1 MiB of data together
           schema: {type: integer, minimum: 1, maximum: 256}
+        - name: maxAttempts
+          in: query
+          description: The master parks a job that has failed this often, once its append has failed alone. By default it parks none
+          schema: {type: integer, minimum: 1, maximum: 1000000}
       responses:
         "200":
           description: The leased page, with attempt, lease and leaseMs. Its own status is 200, 410 or 500
@@ -1037,14 +1041,16 @@ paths:
     post:
       tags: [streams]
       operationId: changeLease
-      summary: Renew, release or fail a lease; retry or skip a stream's next append
+      summary: Renew or end a lease; retry or skip a stream's next append
       description: >-
         renew starts the lease's time again. release frees the stream at once, and counts as no attempt. fail counts an attempt and
         frees the stream after a pause. After a fail, or a lease that has run out, the stream's pages have one append each,
         until the position has passed that page.
-        These three get 409 if the lease has ended. retry ends a pause. skip stores the position after the next append, or the first
+        defer frees the stream at a later time, and sets the attempts to 0. park counts an attempt, and keeps the stream from workers.
+        The master answers fail, defer and park once a majority has the attempts and the wait, and a repetition counts once.
+        These five get 409 if the lease has ended. retry ends a wait, and sets the attempts of a parked job to 0. skip stores the position after the next append, or the first
         offset that remains if that append is gone. These two get 412 if the position is not from. Unless force is true, skip gets 409
-        unless the next append has failed alone or is gone.
+        unless the job is parked, or the next append has failed alone or is gone.
         Only the active master serves them, and a standby forwards them.
       parameters:
         - {name: reader, in: path, required: true, schema: {type: string}, example: mailer}
@@ -1057,16 +1063,25 @@ paths:
               type: object
               required: [action]
               properties:
-                action: {type: string, enum: [renew, release, fail, retry, skip]}
-                lease: {type: string, description: "For renew, release and fail: the field lease of the claimed page"}
-                error: {type: string, description: "For fail: the cause. The pool's view shows its first KiB"}
-                pauseMs: {type: integer, minimum: 0, maximum: 3600000, description: "For fail. By default the pause doubles from 1 s to 5 min"}
+                action: {type: string, enum: [renew, release, fail, defer, park, retry, skip]}
+                lease: {type: string, description: "For renew, release, fail, defer and park: the field lease of the claimed page"}
+                error: {type: string, description: "For fail and park: the cause. The pool's view shows its first KiB, until a takeover"}
+                pauseMs: {type: integer, minimum: 0, format: int64, description: "For fail. By default the pause doubles from 1 s to 5 min"}
+                until: {type: string, format: date-time, description: "For defer: the time on the master's wall clock. A past time means now"}
+                delayMs: {type: integer, minimum: 0, format: int64, description: "For defer, in place of until"}
+                wakeOnAppend:
+                  type: boolean
+                  description: >-
+                    For defer: a further append ends the wait too. The job then returns with all appends up to the stream's end,
+                    within the limits of a page and whatever limit is
+                onlyFailed: {type: boolean, description: "For retry: leave a deferred job alone"}
                 from: {type: string, description: "For retry and skip: the reader's position"}
                 force: {type: boolean, description: "For skip: also skip an append that may be a good one"}
               additionalProperties: false
             examples:
               renew: {value: {action: renew, lease: 1-1-5c2f09e1-0-1-7530-1}}
               fail: {value: {action: fail, lease: 1-1-5c2f09e1-0-1-7530-1, error: no item}}
+              defer: {value: {action: defer, lease: 1-1-5c2f09e1-0-1-7530-1, delayMs: 900000, wakeOnAppend: true}}
               skip: {value: {action: skip, from: "-1"}}
       responses:
         "200": &skippedPage
@@ -1075,7 +1090,7 @@ paths:
             application/json:
               schema: {$ref: "#/components/schemas/StreamPage"}
               example: {name: orders/7, from: "-1", status: 200, next: 0000000000000001-27e6437b, upToDate: true, closed: false, messages: [{paid: true}]}
-        "204": {description: "The master has renewed, released, failed or retried"}
+        "204": {description: The master has carried out the action}
         "400": {$ref: "#/components/responses/InvalidRequest"}
         "403": {$ref: "#/components/responses/StreamForbidden"}
         "404": {$ref: "#/components/responses/NotFound"}
@@ -1085,6 +1100,7 @@ paths:
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "421": {$ref: "#/components/responses/NotMaster"}
+        "422": {$ref: "#/components/responses/WaitRefused"}
         "500": {$ref: "#/components/responses/Failed"}
         "503": {$ref: "#/components/responses/NotNow"}
         "504": {$ref: "#/components/responses/UnknownOutcome"}
@@ -1132,6 +1148,16 @@ paths:
       parameters:
         - {name: reader, in: path, required: true, schema: {type: string}, example: mailer}
         - *poolPrefix
+        - &poolState
+          name: state
+          in: query
+          description: Shows only such streams in behind, in the order of their names. Each such request scans the table of streams
+          schema: {type: string, enum: [failing, deferred, parked]}
+        - &poolAfter
+          name: after
+          in: query
+          description: "With state: the field next of the previous page"
+          schema: {type: string}
       responses:
         "200": &pool
           description: The pool, with behind
@@ -1724,6 +1750,8 @@ paths:
         - *node
         - {name: reader, in: path, required: true, schema: {type: string}, example: mailer}
         - *poolPrefix
+        - *poolState
+        - *poolAfter
       responses:
         "200": *pool
         "400": {$ref: "#/components/responses/InvalidRequest"}
@@ -1752,6 +1780,7 @@ paths:
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "421": {$ref: "#/components/responses/NotMaster"}
+        "422": {$ref: "#/components/responses/WaitRefused"}
         "500": {$ref: "#/components/responses/Failed"}
         "502": {$ref: "#/components/responses/NodeUnreachable"}
         "503": {$ref: "#/components/responses/NotNow"}
@@ -1946,6 +1975,18 @@ components:
                 status: 412
                 detail: the stream ends at 0000000000000006-27e6437b
                 offset: 0000000000000006-27e6437b
+    WaitRefused:
+      description: The master cannot store the wait of defer or park, and the lease goes on
+      content:
+        application/problem+json:
+          schema: {$ref: "#/components/schemas/Problem"}
+          examples:
+            expiry:
+              value:
+                type: urn:replog:problem:wait-refused
+                title: The master cannot defer or park the job
+                status: 422
+                detail: the stream's Stream-Expires-At would delete the job before its time
     StreamForbidden:
       description: >-
         The producer has a newer epoch (Producer-Epoch), the token does not reach the stream, or replog.streams.enabled
@@ -2324,15 +2365,19 @@ components:
       properties:
         reader: {type: string}
         prefix: {type: string}
-        streams: {type: integer, format: int64, description: Streams with appends after the reader's position. A stream without a position counts from its beginning}
+        streams: {type: integer, format: int64, description: "Streams with appends after the reader's position, unless they are deferred or parked. A stream without a position counts from its beginning"}
         appends: {type: integer, format: int64, description: The sum of their lags}
         running: {type: integer, description: Streams that a worker has}
         failing: {type: integer, description: "Streams whose last attempt has failed, also while a worker tries again"}
+        deferred: {type: integer, format: int64, description: Streams whose job waits for its time}
+        parked: {type: integer, format: int64, description: Streams whose job waits for a retry or a skip}
+        dropped: {type: integer, format: int64, description: "Unfinished appends that an expiry, a deletion, a cap or a cut has taken since this master has known the pool"}
         idleWorkers: {type: integer, description: Claims that wait}
+        next: {type: string, description: "Only with the parameter state, if there is a further page: its parameter after"}
         oldestWaitMs: {type: integer, format: int64, description: Time since this master learned of the oldest unfinished work}
         behind:
           type: array
-          description: "Only for one pool: up to 100 streams, the failing ones first, then those that have waited longest"
+          description: "Only for one pool: up to 100 streams, the failing and parked ones first, then those that have waited longest"
           items:
             type: object
             required: [name, from, lag, state, attempt, sinceMs]
@@ -2340,12 +2385,12 @@ components:
               name: {type: string}
               from: {type: string, description: The reader's position}
               lag: {type: integer, format: int64, description: Appends after the position}
-              state: {type: string, enum: [waiting, running, failing, gone], description: "gone: a cap, a cut or a gap has passed the position"}
+              state: {type: string, enum: [waiting, running, failing, deferred, parked, gone], description: "gone: a cap, a cut or a gap has passed the position"}
               attempt: {type: integer, description: "The last attempt that has begun at this position, or 0"}
               error: {type: string, description: The cause of the last failure. It is a worker's text}
               failedAlone: {type: boolean, description: "With error: whether the page that failed had only the next append. If false, that append may be a good one"}
               sinceMs: {type: integer, format: int64, description: Time since this master learned of the work}
-              retryInMs: {type: integer, format: int64, description: The rest of the pause}
+              retryInMs: {type: integer, format: int64, description: The rest of the pause or of the deferral}
     StreamList:
       type: object
       required: [streams, next]
@@ -2837,6 +2882,7 @@ components:
             - urn:replog:problem:other-cluster
             - urn:replog:problem:not-secondary
             - urn:replog:problem:key-reused
+            - urn:replog:problem:wait-refused
             - urn:replog:problem:internal-error
             - urn:replog:problem:injected-fault
             - urn:replog:problem:no-quorum

@@ -41,6 +41,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -285,6 +286,14 @@ abstract sealed class LocalNode implements Node permits MasterNode, SecondaryNod
       Executor via,
       Runnable onTaken,
       ReadExecutor readers);
+
+  /** Answers {@link StreamApi#spare}. */
+  void spare(Predicate<String> isLeased) {}
+
+  /** Answers {@link StreamApi#isBeingDeleted}. */
+  boolean isBeingDeleted(StreamRow row) {
+    return false;
+  }
 
   /** Answers {@link StreamApi#onOffsetRead}. */
   void onOffsetRead(StreamRow row, Offset offset) {}

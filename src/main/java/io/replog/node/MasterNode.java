@@ -72,6 +72,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -564,6 +565,16 @@ public final class MasterNode extends LocalNode implements MemberListener, PeerS
         mayWait ? ((Consumer<List<StreamOutcome>>) _ -> onTaken.run()).andThen(onResult) : onResult;
     return new SharedWrites(requests, phases::phase, writes, readers, answer)
         .start(via, mayWait ? () -> {} : onTaken);
+  }
+
+  @Override
+  void spare(Predicate<String> isLeased) {
+    context.setLeased(isLeased);
+  }
+
+  @Override
+  boolean isBeingDeleted(StreamRow row) {
+    return phases.phase() instanceof ActiveMaster active && active.isBeingDeleted(row);
   }
 
   @Override

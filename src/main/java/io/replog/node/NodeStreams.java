@@ -13,6 +13,7 @@ import io.replog.node.local.StreamApplier;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /** The {@link StreamApi} of a {@link LocalNode}. It passes each call to the node's thread. */
@@ -81,6 +82,16 @@ record NodeStreams(LocalNode node) implements StreamApi {
   @Override
   public Cancellable onChange(Listener listener) {
     return applier().subscribe(listener);
+  }
+
+  @Override
+  public void spare(Predicate<String> isLeased) {
+    node.spare(isLeased);
+  }
+
+  @Override
+  public boolean isBeingDeleted(StreamRow row) {
+    return node.isBeingDeleted(row);
   }
 
   @Override

@@ -38,7 +38,7 @@ public final class StreamTableFile {
   public static final String NAME = "streams";
 
   private static final String TEMPORARY = NAME + ".tmp";
-  private static final int VERSION = 1;
+  private static final int VERSION = 2;
   private static final int HAS_HAD_ROW = 1;
   private static final int PRECEDES_CATALOG = 2;
   private static final int BUFFER_BYTES = 256 << 10;
@@ -71,7 +71,8 @@ public final class StreamTableFile {
       var checked =
           new CheckedInputStream(new BufferedInputStream(input(file), BUFFER_BYTES), new CRC32C());
       DataInputStream in = new DataInputStream(checked);
-      require(in.readInt() == VERSION, "has another version");
+      int version = in.readInt();
+      require(version == 1 || version == VERSION, "has another version");
       long sequence = in.readLong();
       Hash hash = Hash.of(bytes(in, Hash.BYTES));
       int flags = in.readUnsignedByte();
@@ -80,6 +81,9 @@ public final class StreamTableFile {
         rows.add(bytes(in, in.readInt()));
       }
       require((int) checked.getChecksum().getValue() == in.readInt(), "has a wrong checksum");
+      require(
+          version == VERSION || rows.isEmpty(),
+          "has version 1, whose rows may lack the attempts and waits of jobs");
       return new Content(
           sequence, hash, (flags & HAS_HAD_ROW) != 0, (flags & PRECEDES_CATALOG) != 0, rows);
     } catch (EOFException e) {

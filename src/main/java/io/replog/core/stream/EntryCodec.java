@@ -14,8 +14,10 @@ import io.replog.core.stream.StreamSettings.Fork;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.Map;
 import java.util.StringJoiner;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -111,7 +113,7 @@ final class EntryCodec {
     out.putUnlessZero("forks", row.forks());
     out.putFlag("gone", row.gone());
     row.producers().forEach(producer -> out.put("producer", text(producer)));
-    row.readers().forEach(reader -> out.put("reader", text(reader)));
+    row.readers().forEach(reader -> writeReader(out, reader));
     Caps caps = settings.caps();
     out.put(
         "max", caps.isNone() ? null : caps.appends() + "," + caps.bytes() + "," + caps.seconds());
@@ -133,6 +135,7 @@ final class EntryCodec {
             "log".equals(in.optional("retention")),
             fork == null ? null : fork(fork),
             caps(in.optional("max")));
+    Map<String, JobState> jobs = jobs(in);
     Offset end = readEnd(in);
     Tail tail =
         new Tail(
@@ -148,7 +151,10 @@ final class EntryCodec {
         in.hasFlag("closed"),
         in.text("seq"),
         in.all("producer").stream().map(EntryCodec::producer).toList(),
-        in.all("reader").stream().map(EntryCodec::reader).filter(r -> r.offset() != null).toList(),
+        in.all("reader").stream()
+            .map(text -> reader(text, jobs))
+            .filter(r -> r.offset() != null)
+            .toList(),
         in.number("used"),
         in.number("forks"),
         in.hasFlag("gone"),
@@ -190,7 +196,9 @@ final class EntryCodec {
     out.putText("seq", change.seq());
     out.putFlag("closed", change.closed());
     out.putUnlessZero("used", change.usedMillis());
-    out.put("reader", change.reader() == null ? null : text(change.reader()));
+    if (change.reader() != null) {
+      writeReader(out, change.reader());
+    }
     out.put("floor", change.cut() == null ? null : text(change.cut()));
     return out;
   }
@@ -203,7 +211,7 @@ final class EntryCodec {
         producer == null ? null : producer(producer),
         in.text("seq"),
         in.number("used"),
-        reader == null ? null : reader(reader),
+        reader == null ? null : reader(reader, jobs(in)),
         floor(in.optional("floor")));
   }
 
@@ -255,15 +263,37 @@ final class EntryCodec {
         EntryHeader.parseNumber(values[2]));
   }
 
-  private static String text(Reader reader) {
-    return Utf8.percentEncode(reader.name())
-        + (reader.offset() == null ? "" : "," + reader.offset());
+  /** A job has a field of its own, because 0.12.0 would ignore an entry with a longer reader. */
+  private static void writeReader(EntryHeader out, Reader reader) {
+    String name = Utf8.percentEncode(reader.name());
+    out.put("reader", name + (reader.offset() == null ? "" : "," + reader.offset()));
+    if (!reader.job().equals(JobState.NONE)) {
+      StringJoiner job = new StringJoiner(",").add(name);
+      Arrays.stream(reader.job().toNumbers()).mapToObj(Long::toString).forEach(job::add);
+      out.put("job", job);
+    }
   }
 
-  private static Reader reader(String text) {
+  private static Reader reader(String text, Map<String, JobState> jobs) {
     String[] values = text.split(",", 2);
     return new Reader(
-        EntryHeader.decode(values[0]), values.length == 1 ? null : Offset.parse(values[1]));
+        EntryHeader.decode(values[0]),
+        values.length == 1 ? null : Offset.parse(values[1]),
+        jobs.getOrDefault(values[0], JobState.NONE));
+  }
+
+  /** Returns the jobs by the encoded names of their readers. */
+  private static Map<String, JobState> jobs(EntryHeader in) {
+    if (in.optional("job") == null) {
+      return Map.of();
+    }
+    Map<String, JobState> jobs = new HashMap<>();
+    for (String text : in.all("job")) {
+      int comma = text.indexOf(',');
+      JobState job = JobState.of(numbers(text.substring(comma + 1), JobState.NUMBERS));
+      jobs.put(text.substring(0, comma), job);
+    }
+    return jobs;
   }
 
   private static String text(Floor floor) {

@@ -27,6 +27,7 @@ final class RowCodec {
   private static final int FORK = 32;
   private static final int SEQ = 64;
   private static final int FORGETS = 128;
+  private static final int JOBS = 256;
 
   /**
    * A packed row with a long list of producers, which its versions share.
@@ -160,6 +161,10 @@ final class RowCodec {
 
   private void write(StreamRow row, Producers producers) {
     StreamSettings settings = row.settings();
+    boolean hasJobs = false;
+    for (Reader reader : row.readers()) {
+      hasJobs |= !reader.job().equals(JobState.NONE);
+    }
     put(row.name());
     put(
         (row.closed() ? CLOSED : 0)
@@ -169,7 +174,8 @@ final class RowCodec {
             | (settings.expiresAtMillis() != null ? EXPIRES : 0)
             | (settings.fork() != null ? FORK : 0)
             | (row.seq() != null ? SEQ : 0)
-            | (row.forgets() ? FORGETS : 0));
+            | (row.forgets() ? FORGETS : 0)
+            | (hasJobs ? JOBS : 0));
     put(row.anchor());
     room(Integer.BYTES).putInt(row.id());
     put(settings.contentType());
@@ -202,6 +208,9 @@ final class RowCodec {
     for (Reader reader : row.readers()) {
       put(reader.name());
       put(Objects.requireNonNull(reader.offset()));
+      if (hasJobs) {
+        Arrays.stream(reader.job().toNumbers()).forEach(this::put);
+      }
     }
     put(row.usedMillis());
     put(row.forks());
@@ -237,7 +246,9 @@ final class RowCodec {
         (flags & CLOSED) != 0,
         (flags & SEQ) == 0 ? null : text(),
         producers(apart),
-        list(number(), () -> new Reader(text(), offset())),
+        list(
+            number(),
+            () -> new Reader(text(), offset(), (flags & JOBS) == 0 ? JobState.NONE : job())),
         number(),
         number(),
         (flags & GONE) != 0,
@@ -299,6 +310,12 @@ final class RowCodec {
 
   private Producers producers(@Nullable Producers apart) {
     return Objects.requireNonNullElse(apart, Producers.read(buffer, (int) number()));
+  }
+
+  private JobState job() {
+    long[] numbers = new long[JobState.NUMBERS];
+    Arrays.setAll(numbers, _ -> number());
+    return JobState.of(numbers);
   }
 
   private Floor floor() {

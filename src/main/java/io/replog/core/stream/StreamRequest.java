@@ -1,6 +1,7 @@
 package io.replog.core.stream;
 
 import java.time.Duration;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -138,6 +139,14 @@ public record StreamRequest(
       return Utf8.checkLength("a reader's name", reader, MAX_NAME_BYTES);
     }
   }
+
+  /**
+   * Changes the attempts and the wait at a reader's position, and never the position itself.
+   *
+   * @param from the number of appends before the position that the reader must have
+   */
+  public record StoreJob(String reader, int streamId, long from, UnaryOperator<JobState> change)
+      implements Action {}
 
   /** Makes a stream forget the appends before an offset. Its forks keep theirs. */
   public record Cut(Offset offset) implements Action {}

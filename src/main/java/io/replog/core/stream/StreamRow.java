@@ -48,7 +48,11 @@ public record StreamRow(
    *
    * @param offset null only in a {@link RowChange}, where it removes the reader
    */
-  public record Reader(String name, @Nullable Offset offset) {}
+  public record Reader(String name, @Nullable Offset offset, JobState job) {
+    public Reader(String name, @Nullable Offset offset) {
+      this(name, offset, JobState.NONE);
+    }
+  }
 
   public StreamRow {
     producers = Producers.copyOf(producers);
@@ -152,6 +156,26 @@ public record StreamRow(
       }
     }
     return Offset.BEGINNING;
+  }
+
+  /** Returns the attempts and the wait at a reader's position. */
+  public JobState job(String reader) {
+    for (Reader stored : readers) {
+      if (stored.name().equals(reader)) {
+        return stored.job();
+      }
+    }
+    return JobState.NONE;
+  }
+
+  /** Returns whether the position of any reader has attempts or a wait. */
+  public boolean isInWork() {
+    for (Reader stored : readers) {
+      if (stored.job().isInWork()) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** Returns the memory that this row takes in a {@link StreamTable}. It encodes the row. */

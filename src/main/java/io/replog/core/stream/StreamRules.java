@@ -12,6 +12,7 @@ import io.replog.core.stream.StreamRequest.Create;
 import io.replog.core.stream.StreamRequest.Delete;
 import io.replog.core.stream.StreamRequest.ForkOf;
 import io.replog.core.stream.StreamRequest.SetLifetime;
+import io.replog.core.stream.StreamRequest.StoreJob;
 import io.replog.core.stream.StreamRequest.StoreReader;
 import io.replog.core.stream.StreamSettings.Fork;
 import java.util.Arrays;
@@ -40,6 +41,9 @@ public record StreamRules(
     Repetitions repetitions) {
 
   private static final String DEFAULT_TYPE = "application/octet-stream";
+
+  private static final Conflict TOO_MANY_READERS =
+      new Conflict("the stream has " + StoreReader.MAX_READERS + " readers; delete one first");
 
   /** The master removes the rest of a longer chain of gone sources in later frames. */
   private static final int MAX_DELETIONS_PER_FRAME = 256;
@@ -87,21 +91,23 @@ public record StreamRules(
               ? delete(row)
               : new Answer(new StreamOutcome.WrongOffset(row.end()));
       case StoreReader reader when row != null && !row.gone() -> storeReader(row, reader, check);
+      case StoreJob job when row != null && !row.gone() -> storeJob(row, job);
       case StreamRequest.Cut(Offset at) when row != null && !row.gone() -> cut(row, at, check);
       case SetLifetime lifetime when row != null && !row.gone() -> setLifetime(row, lifetime);
-      case Append _, Delete _, StoreReader _, StreamRequest.Cut _, SetLifetime _ ->
+      case Append _, Delete _, StoreReader _, StoreJob _, StreamRequest.Cut _, SetLifetime _ ->
           new Answer(row == null ? new StreamOutcome.NotFound() : new StreamOutcome.Gone());
     };
   }
 
   /**
    * Returns the time until a stream expires, or {@link Long#MAX_VALUE}. A TTL gets a tenth more: a
-   * read may go unrecorded for a twentieth on its own node, and for another on the master.
+   * read may go unrecorded for a twentieth on its own node, and for another on the master. A job
+   * with attempts or a wait suspends a TTL.
    */
   public long millisUntilExpiry(StreamRow row, long wallMillis) {
     Long ttl = row.settings().ttlSeconds();
     Long expiresAt = row.settings().expiresAtMillis();
-    if (row.gone()) {
+    if (row.gone() || (ttl != null && row.isInWork())) {
       return Long.MAX_VALUE;
     }
     if (ttl != null) {
@@ -380,14 +386,14 @@ public record StreamRules(
       return new Answer(new StreamOutcome.WrongOffset(position));
     }
     Offset offset = request.offset();
-    if (Objects.equals(offset, stored)) {
+    boolean stays = Objects.equals(offset, stored);
+    if (stays && row.job(request.reader()).equals(JobState.NONE)) {
       return new Answer(new StreamOutcome.ReaderStored());
     }
     if (stored == null && row.readers().size() >= StoreReader.MAX_READERS) {
-      return new Answer(
-          new Conflict("the stream has " + StoreReader.MAX_READERS + " readers; delete one first"));
+      return new Answer(TOO_MANY_READERS);
     }
-    if (offset != null && !offset.equals(row.end()) && !offset.equals(Offset.BEGINNING)) {
+    if (offset != null && !stays && !offset.equals(row.end()) && !offset.equals(Offset.BEGINNING)) {
       if (check == null || check.source().id() != row.id()) {
         return new ReadSource(row);
       }
@@ -400,6 +406,31 @@ public record StreamRules(
     StreamRow after =
         frame.update(row, new RowChange(false, null, null, used(row.settings()), reader));
     return new Write(frame, new StreamOutcome.ReaderStored(), growth(row, after, stored == null));
+  }
+
+  private Decision storeJob(StreamRow row, StoreJob request) {
+    Offset position = row.position(request.reader());
+    if (row.id() != request.streamId() || position.n() != request.from()) {
+      return new Answer(new StreamOutcome.WrongOffset(position));
+    }
+    JobState job = request.change().apply(row.job(request.reader()));
+    Long expiresAt = row.settings().expiresAtMillis();
+    if (job.equals(row.job(request.reader()))) {
+      return new Answer(new StreamOutcome.ReaderStored());
+    }
+    if (job.hold() == JobState.Hold.DEFERRED
+        && expiresAt != null
+        && job.untilMillis() >= expiresAt) {
+      return new Answer(
+          new Conflict("the stream's Stream-Expires-At would delete the job before its time"));
+    }
+    StreamFrame frame = new StreamFrame(nextSequence);
+    var reader = new StreamRow.Reader(request.reader(), position, job);
+    StreamRow after =
+        frame.update(row, new RowChange(false, null, null, used(row.settings()), reader));
+    return after.readers().size() > StoreReader.MAX_READERS
+        ? new Answer(TOO_MANY_READERS)
+        : new Write(frame, new StreamOutcome.ReaderStored(), growth(row, after, job.isInWork()));
   }
 
   private Decision cut(StreamRow row, Offset at, @Nullable OffsetCheck check) {

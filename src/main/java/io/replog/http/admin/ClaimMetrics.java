@@ -51,9 +51,7 @@ final class ClaimMetrics {
   void refresh() {
     List<Totals> pools = new ArrayList<>(claims.totals());
     // a forgotten pool reports 0, because ReplogPoolVanished fires if a backlog's gauge disappears
-    claims
-        .forgotten()
-        .forEach(pool -> pools.add(new Totals(pool.reader(), pool.prefix(), 0, 0, 0, 0, 0, 0, 0)));
+    claims.forgotten().forEach(pool -> pools.add(Totals.empty(pool)));
     List<MultiGauge.Row<?>> rows = new ArrayList<>();
     pools.stream()
         .collect(Collectors.toMap(Totals::reader, Totals::queued, Long::sum))

@@ -19,11 +19,9 @@ import io.replog.http.problem.ProblemException;
 import io.replog.http.request.CapHeaders;
 import io.replog.http.request.ContentType;
 import io.replog.http.request.QueryParameters;
+import io.replog.http.request.Rfc3339;
 import io.replog.http.request.StreamPath;
 import io.replog.text.Mark;
-import java.time.DateTimeException;
-import java.time.OffsetDateTime;
-import java.time.ZoneOffset;
 import java.util.List;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -179,7 +177,7 @@ final class StreamRequestReader {
   }
 
   private @Nullable Long expiresAt() {
-    Long millis = header(EXPIRES_AT, StreamRequestReader::millis);
+    Long millis = header(EXPIRES_AT, time -> Rfc3339.millis(EXPIRES_AT, time));
     if (millis != null && headers.contains(TTL)) {
       throw ProblemException.invalid("give %s or %s, not both".formatted(TTL, EXPIRES_AT));
     }
@@ -300,23 +298,6 @@ final class StreamRequestReader {
               .formatted(name, min, max));
     }
     return value;
-  }
-
-  static long millis(String time) {
-    try {
-      OffsetDateTime parsed = OffsetDateTime.parse(time.replace(' ', 'T'));
-      int yearInUtc = parsed.withOffsetSameInstant(ZoneOffset.UTC).getYear();
-      if (Math.max(parsed.getYear(), yearInUtc) > 9999 || parsed.getYear() < 0) {
-        throw new DateTimeException("the year must have four digits");
-      }
-      return Math.max(0, parsed.toInstant().toEpochMilli());
-    } catch (DateTimeException e) {
-      throw new IllegalArgumentException(
-          EXPIRES_AT
-              + " must be a time by RFC 3339, such as 2030-01-31T12:00:00Z, and before the year"
-              + " 10000 in UTC",
-          e);
-    }
   }
 
   /** Parses a header that may occur once. Returns null if the request does not have it. */

@@ -17,6 +17,7 @@ import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRequest.Action;
 import io.replog.core.stream.StreamRequest.Create;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.request.Rfc3339;
 import io.replog.http.request.StreamPath;
 import io.replog.text.ProducerIds;
 import java.util.ArrayList;
@@ -195,7 +196,7 @@ final class WritesReader {
         StreamBody.EMPTY,
         closed,
         create.number("ttl", 0, StreamRequest.MAX_TTL_SECONDS),
-        create.text("expiresAt", StreamRequestReader::millis),
+        create.text("expiresAt", time -> Rfc3339.millis("it", time)),
         null,
         create.text("retention", StreamRequestReader::checkRetention) != null,
         new Caps(

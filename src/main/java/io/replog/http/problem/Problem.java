@@ -57,6 +57,7 @@ public record Problem(Kind kind, String detail, Map<String, Object> facts) {
     UNKNOWN_HOST(HttpStatus.MISDIRECTED_REQUEST, "This node does not have this host name"),
     OTHER_CLUSTER(HttpStatus.MISDIRECTED_REQUEST, "This node does not belong to this cluster"),
     KEY_REUSED(HttpStatus.UNPROCESSABLE_ENTITY, "The idempotency key belongs to another message"),
+    WAIT_REFUSED(HttpStatus.UNPROCESSABLE_ENTITY, "The master cannot defer or park the job"),
     HEADERS_TOO_LARGE(HttpStatus.REQUEST_HEADER_FIELDS_TOO_LARGE, "The headers are too large"),
     INTERNAL_ERROR(HttpStatus.INTERNAL_SERVER_ERROR, "Internal error"),
     INJECTED_FAULT(HttpStatus.INTERNAL_SERVER_ERROR, "Injected fault"),

@@ -21,11 +21,11 @@ import tools.jackson.core.JsonGenerator;
 /**
  * Makes the responses of polls, claims and {@code show=appends}, in which a page is a JSON object.
  */
-final class JsonPages {
+public final class JsonPages {
   private JsonPages() {}
 
   /** Returns one page with further members, which are strings or numbers. */
-  static MutableHttpResponse<?> one(ReadResult result, Map<String, ?> more, PageBody body) {
+  public static MutableHttpResponse<?> one(ReadResult result, Map<String, ?> more, PageBody body) {
     add(result, more, body);
     return body.sendWith(head(), false);
   }
@@ -38,7 +38,7 @@ final class JsonPages {
   /**
    * Like {@link #all(List, PageBody, boolean)}, with further members for the page at each index.
    */
-  static MutableHttpResponse<?> all(
+  public static MutableHttpResponse<?> all(
       List<ReadResult> results,
       IntFunction<Map<String, ?>> more,
       PageBody body,

@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * pages only as the client takes the earlier ones. If such a page fails, the node cuts the
  * connection, so that no client takes a part for the whole. Closes its {@link PageLoader}.
  */
-final class PageBody implements ChunkSource {
+public final class PageBody implements ChunkSource {
   /** A shorter body is not worth the way to a reader thread, which compresses. */
   static final int MIN_GZIP_BYTES = 4 << 10;
 

@@ -28,13 +28,13 @@ import java.util.function.Supplier;
  * not fit, the loader drops it, and reads it again once there is room. Any thread may call it, but
  * for one page at a time.
  */
-final class PageLoader implements Cancellable {
+public final class PageLoader implements Cancellable {
   private static final Duration PAUSE = Duration.ofMillis(200);
 
   /** 40 s, which is longer than a client that reads nothing keeps its memory by default. */
   private static final int MAX_PAUSES = 200;
 
-  static final Problem NO_MEMORY =
+  public static final Problem NO_MEMORY =
       new Problem(
           Kind.OVERLOADED, "long bodies and responses use all memory for clients, try again");
 
@@ -68,7 +68,7 @@ final class PageLoader implements Cancellable {
   /**
    * Like {@link #load}, for a confirmed row. A final error is a result, and only a 503 a failure.
    */
-  CompletableFuture<ReadResult> read(StreamRow row, Start from, int maxAppends) {
+  public CompletableFuture<ReadResult> read(StreamRow row, Start from, int maxAppends) {
     return load(row, from, maxAppends)
         .handle(
             (page, failure) -> {
@@ -106,7 +106,7 @@ final class PageLoader implements Cancellable {
   }
 
   /** Returns the length of the pages since the last {@link #release}. */
-  long heldBytes() {
+  public long heldBytes() {
     return heldBytes.get();
   }
 
@@ -116,7 +116,7 @@ final class PageLoader implements Cancellable {
   }
 
   /** The response no longer needs the pages that it has got. */
-  void release() {
+  public void release() {
     heldBytes.set(0);
     memory.setUsed(0);
   }

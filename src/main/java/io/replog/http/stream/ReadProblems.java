@@ -22,12 +22,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** Turns the failures of reads into problems, without the framework's exception handlers. */
-final class ReadProblems {
+public final class ReadProblems {
   private static final Logger LOG = LoggerFactory.getLogger(ReadProblems.class);
 
   private ReadProblems() {}
 
-  static Problem of(Throwable failure) {
+  public static Problem of(Throwable failure) {
     return switch (failure) {
       case CompletionException wrapper -> of(requireNonNull(wrapper.getCause()));
       case ProblemException rejection -> rejection.problem();

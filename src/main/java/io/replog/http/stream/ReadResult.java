@@ -5,7 +5,7 @@ import io.replog.core.stream.StreamRow;
 import io.replog.http.problem.Problem;
 
 /** What a read has found in one stream. */
-sealed interface ReadResult {
+public sealed interface ReadResult {
   String name();
 
   Start from();

@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * @param skipped the number of appends that are gone
  * @param bytes the length of the others
  */
-record Remainder(long skipped, long bytes) {
+public record Remainder(long skipped, long bytes) {
   private static final Logger LOG = LoggerFactory.getLogger(Remainder.class);
 
   private static final int MAX_SEARCH_SECONDS = 2;
@@ -45,7 +45,7 @@ record Remainder(long skipped, long bytes) {
    * Returns the remainders of the streams that have lost appends, by name. A list must not depend
    * on the archive, so the result lacks those that a slow or failed search has not found.
    */
-  static CompletableFuture<Map<String, Remainder>> search(
+  public static CompletableFuture<Map<String, Remainder>> search(
       List<StreamRow> rows, ReadableLog log, ClientConnection client) {
     Map<String, Remainder> found = new ConcurrentHashMap<>();
     if (rows.isEmpty()) {

@@ -4,7 +4,7 @@ import io.replog.core.stream.Offset;
 import io.replog.http.problem.ProblemException;
 
 /** Where a read of a stream begins. */
-sealed interface Start {
+public sealed interface Start {
   Start BEGINNING = new At(Offset.BEGINNING);
   Start NOW = new Last(0);
 

@@ -50,7 +50,7 @@ public record StreamReads(
     }
   }
 
-  PageLoader loader(ClientConnection client) {
+  public PageLoader loader(ClientConnection client) {
     return loader(client, false);
   }
 
@@ -58,7 +58,7 @@ public record StreamReads(
     return new PageLoader(pages, memory.newShare(), client, isItemized);
   }
 
-  PageBody body(PageLoader loader, ClientConnection client) {
+  public PageBody body(PageLoader loader, ClientConnection client) {
     return new PageBody(loader, memory.newShare(), client, readers);
   }
 

@@ -207,7 +207,16 @@ public record ClusterView(
    *
    * @param version the peer's version of replog
    */
-  public record Link(String node, String version) {}
+  public record Link(String node, String version) {
+    /** Returns whether the peer runs the previous version, which knows no waits of jobs. */
+    public boolean isOld() {
+      return isOld(version);
+    }
+
+    public static boolean isOld(String version) {
+      return version.startsWith("0.12.");
+    }
+  }
 
   /** The active master. */
   public record Active(String node, String url) {}

@@ -10,6 +10,7 @@ import io.replog.node.api.Node.Cancellable;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -86,6 +87,14 @@ public interface StreamApi {
    * the active master does this; other nodes ignore the call.
    */
   void renew(String name);
+
+  /** Keeps the TTL of each stream from ending while it passes a test, on the node's thread. */
+  default void spare(Predicate<String> isLeased) {}
+
+  /** Returns whether the active master has appended a stream's deletion. On the node's thread. */
+  default boolean isBeingDeleted(StreamRow row) {
+    return false;
+  }
 
   /**
    * Tells the active master of an offset that it has read from a stream's committed entries. The

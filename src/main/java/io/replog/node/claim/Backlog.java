@@ -2,18 +2,25 @@ package io.replog.node.claim;
 
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
+import io.replog.node.claim.Cutoff.Work;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.PriorityQueue;
+import java.util.Set;
 import java.util.TreeSet;
 import java.util.function.Function;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
  * How far a reader is behind under a prefix. One scan counts the streams and appends, and each
- * change of the table then corrects the counts, so they are exact.
+ * change of the table then corrects the counts, so they are exact. Deferred and parked jobs are no
+ * backlog, and count apart.
  *
  * <p>The backlog also times as many of these streams as its memory allows. It begins to time a
  * stream that falls behind or makes progress whenever there is room, so a larger backlog is
@@ -44,23 +51,26 @@ final class Backlog {
   private record Drawn(String name, int lot) {}
 
   private final String reader;
-  private final String prefix;
+  private final Supplier<Cutoff> cutoff;
   private final long maxBytes;
   private final Map<String, Wait> byName = new HashMap<>();
   private final TreeSet<Wait> byAge =
       new TreeSet<>(Comparator.comparingLong(Wait::sinceNanos).thenComparing(Wait::name));
   private long bytes;
-  private long streams;
-  private long appends;
+  private final JobCounts counts = new JobCounts();
+
+  /** Some of the streams that fail or are parked, for a view. */
+  private final Set<String> troubled = new LinkedHashSet<>();
+
   private boolean hasBegun;
   private boolean isCounted;
 
   /** No stream that has work and no {@link Wait} has had it for longer. */
   private long untimedNanos;
 
-  Backlog(String reader, String prefix, long maxBytes) {
+  Backlog(String reader, Supplier<Cutoff> cutoff, long maxBytes) {
     this.reader = reader;
-    this.prefix = prefix;
+    this.cutoff = cutoff;
     this.maxBytes = maxBytes;
   }
 
@@ -69,25 +79,20 @@ final class Backlog {
     return isCounted;
   }
 
-  long streams() {
-    return streams;
+  JobCounts counts() {
+    return counts;
   }
 
-  long appends() {
-    return appends;
+  Stream<String> troubled() {
+    return troubled.stream();
   }
 
-  boolean hasWork(@Nullable StreamRow row) {
-    return row != null
-        && row.name().startsWith(prefix)
-        && !row.gone()
-        && row.end().n() > row.position(reader).n();
+  private Work judge(@Nullable StreamRow row) {
+    return cutoff.get().judge(reader, row);
   }
 
-  long lag(@Nullable StreamRow row) {
-    return row != null && hasWork(row)
-        ? row.end().n() - Math.max(row.position(reader).n(), row.floor().n())
-        : 0;
+  private boolean hasWork(@Nullable StreamRow row) {
+    return judge(row).isBacklog();
   }
 
   /** Returns the timed streams, the oldest first. */
@@ -108,7 +113,15 @@ final class Backlog {
 
   /** Returns whether a scan would add streams that a view lacks. */
   boolean lacksStreams() {
-    return byName.size() < Math.min(streams, SHOWN) && bytes <= maxBytes * 3 / 4;
+    return (byName.size() < Math.min(counts.streams, SHOWN) && bytes <= maxBytes * 3 / 4)
+        || troubled.size() < Math.min(counts.failing + counts.parked, SHOWN / 2);
+  }
+
+  /** Corrects the counts after the cutoff has passed a job that was paused or deferred. */
+  void onReleased(StreamRow row, Work before, long nowNanos) {
+    counts.add(reader, row, before, -1);
+    counts.add(reader, row, judge(row), 1);
+    add(row, nowNanos);
   }
 
   void onChange(StreamTable.Applied change, long nowNanos) {
@@ -117,15 +130,18 @@ final class Backlog {
     }
     StreamRow before = change.before();
     StreamRow after = change.after();
-    if (isCounted && streams == byName.size()) {
+    if (isCounted && counts.streams == byName.size()) {
       untimedNanos = nowNanos;
     }
-    streams += (hasWork(after) ? 1 : 0) - (hasWork(before) ? 1 : 0);
-    appends += lag(after) - lag(before);
+    Work was = judge(before);
+    Work is = judge(after);
+    counts.add(reader, before, was, -1);
+    counts.add(reader, after, is, 1);
+    noteTrouble(change.name(), after, is);
     Wait wait = byName.get(change.name());
-    if (after == null || !hasWork(after)) {
+    if (after == null || !is.isBacklog()) {
       remove(change.name());
-    } else if (before == null || !hasWork(before)) {
+    } else if (before == null || !was.isBacklog()) {
       add(after, nowNanos);
     } else if (wait != null) {
       redate(wait, before, after, nowNanos);
@@ -149,13 +165,18 @@ final class Backlog {
       private final PriorityQueue<Drawn> found =
           new PriorityQueue<>(Comparator.comparingInt(Drawn::lot));
       private long foundBytes;
-      private long foundStreams;
-      private long foundAppends;
+      private final JobCounts foundCounts = new JobCounts();
+      private final List<String> foundTroubled = new ArrayList<>();
 
       @Override
-      public void visit(StreamRow row) {
-        foundStreams++;
-        foundAppends += lag(row);
+      public void visit(StreamRow row, Work work) {
+        foundCounts.add(reader, row, work, 1);
+        if (foundTroubled.size() < SHOWN && isTroubled(row, work)) {
+          foundTroubled.add(row.name());
+        }
+        if (!work.isBacklog()) {
+          return;
+        }
         Drawn drawn = new Drawn(row.name(), Integer.reverse(row.id()));
         if (foundBytes < maxBytes || (!found.isEmpty() && drawn.lot() > found.element().lot())) {
           found.add(drawn);
@@ -171,8 +192,11 @@ final class Backlog {
         return () -> {
           if (isFirst) {
             isCounted = true;
-            streams += foundStreams;
-            appends += foundAppends;
+            counts.add(foundCounts);
+          }
+          for (String name : foundTroubled) {
+            StreamRow row = rows.apply(name);
+            noteTrouble(name, row, judge(row));
           }
           for (Drawn drawn : found) {
             StreamRow row = rows.apply(drawn.name());
@@ -183,6 +207,19 @@ final class Backlog {
         };
       }
     };
+  }
+
+  private void noteTrouble(String name, @Nullable StreamRow row, Work work) {
+    if (!isTroubled(row, work)) {
+      troubled.remove(name);
+    } else if (troubled.size() < SHOWN) {
+      troubled.add(name);
+    }
+  }
+
+  private boolean isTroubled(@Nullable StreamRow row, Work work) {
+    return row != null
+        && (work == Work.PARKED || (work.isBacklog() && row.job(reader).attempts() > 0));
   }
 
   private void redate(Wait wait, StreamRow before, StreamRow after, long nowNanos) {

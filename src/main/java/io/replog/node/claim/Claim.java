@@ -13,10 +13,21 @@ import org.jspecify.annotations.Nullable;
  *
  * @param lease how long the reader's other workers do not get that stream
  * @param maxPages the claim waits only for the first page
+ * @param maxAttempts the master parks a job that has failed alone and so often; 0 for no limit
  */
-public record Claim(String reader, String prefix, Duration lease, int maxPages, Pages pages) {
-  /** The longest lease, and the longest pause. */
+public record Claim(
+    String reader, String prefix, Duration lease, int maxPages, int maxAttempts, Pages pages) {
+  /** The longest lease. */
   public static final long MAX_MILLIS = 3_600_000;
+
+  /** How many appends a page may have. */
+  public enum Width {
+    ONE,
+    /** As many as the claim asks for. */
+    USUAL,
+    /** As many as any page may have. */
+    WIDE
+  }
 
   /** Reads the log for a claim or a skip. */
   @FunctionalInterface
@@ -24,11 +35,10 @@ public record Claim(String reader, String prefix, Duration lease, int maxPages, 
     /**
      * Begins to read a page. Runs on the node's thread, and must neither block nor throw.
      *
-     * @param isSingle whether the page may have only one append
      * @return completes when the page is ready to be sent; after a failure, the claim tries another
      *     stream
      */
-    CompletableFuture<Extent> read(StreamRow row, Offset from, boolean isSingle);
+    CompletableFuture<Extent> read(StreamRow row, Offset from, Width width);
 
     /**
      * Like {@link #read}, but keeps the earlier pages. {@link Claims} asks for all further pages at
@@ -36,8 +46,8 @@ public record Claim(String reader, String prefix, Duration lease, int maxPages, 
      *
      * @return fails if the response has no room for the page
      */
-    default CompletableFuture<Extent> readMore(StreamRow row, Offset from, boolean isSingle) {
-      return read(row, from, isSingle);
+    default CompletableFuture<Extent> readMore(StreamRow row, Offset from, Width width) {
+      return read(row, from, width);
     }
   }
 
@@ -62,10 +72,12 @@ public record Claim(String reader, String prefix, Duration lease, int maxPages, 
   /**
    * The lease of one stream.
    *
-   * @param attempt counts this master's leases at that position, from 1
+   * @param attempt one more than the failed attempts at that position
    * @param lease the id for a {@link LeaseAction}
+   * @param length the worker renews within this time. It is at most the stream's TTL, because a new
+   *     master learns of a lease only from its renewal
    */
-  public record Grant(String name, int attempt, String lease) {}
+  public record Grant(String name, int attempt, String lease, Duration length) {}
 
   /** The wait is over, and every stream with work is leased or passed over. */
   public record NoWork() implements Outcome {}

@@ -26,9 +26,9 @@ import org.jspecify.annotations.Nullable;
  * reserves a stream for the oldest claim, reads the page after the stored position, and starts the
  * lease.
  *
- * <p>Positions are the only durable state, so a new master has no leases until it adopts them. A
- * claim writes no entry and renews no TTL. Any thread may call the public methods, which call back
- * on the node's thread.
+ * <p>The log has the positions, with their attempts and waits, but no leases. So a new master has
+ * none until it adopts them. A lease keeps its stream's TTL from ending. Any thread may call the
+ * public methods, which call back on the node's thread.
  */
 public final class Claims {
   /** How long claims pass over a stream that could not be read. */
@@ -44,6 +44,7 @@ public final class Claims {
   private final ReadIndex readIndex;
   private final ClaimLimits limits;
   private final Leases leases;
+  private final JobWrites jobs;
   private final Pools pools;
   private final Listings listings;
   private final LeaseActions actions;
@@ -61,10 +62,20 @@ public final class Claims {
     this.loop = loop;
     this.readIndex = readIndex;
     this.limits = limits;
-    this.leases = new Leases(loop, this::onLeaseChange);
-    this.pools = new Pools(node, loop, scanner, limits, leases, this::advance);
+    this.leases = new Leases(loop, this::onLeaseChange, this::onExpiry);
+    this.jobs = new JobWrites(node, loop, leases);
+    this.pools =
+        new Pools(
+            node,
+            loop,
+            scanner,
+            limits,
+            leases,
+            this::advance,
+            row -> updateQueues(row.name(), row));
     this.listings = new Listings(node, loop, scanner, pools);
-    this.actions = new LeaseActions(node, loop, leases, limits);
+    this.actions = new LeaseActions(node, loop, leases, jobs, limits);
+    node.streams().spare(leases::isLeased);
     var _ = node.onClusterChange(() -> loop.execute(this::checkRole));
     var _ =
         node.streams()
@@ -72,8 +83,8 @@ public final class Claims {
                 new StreamApi.Listener() {
                   @Override
                   public void changed(StreamTable.Applied change) {
+                    pools.onChange(change);
                     leases.onChange(change.name(), change.after());
-                    pools.forEach(pool -> pool.onChange(change));
                     updateQueues(change.name(), change.after());
                   }
 
@@ -101,12 +112,30 @@ public final class Claims {
     if (action instanceof LeaseAction.Renew(String id)) {
       loop.execute(() -> leases.renew(reader, name, id)); // a confirmation can outlast the lease
     }
-    whenConfirmed(onOutcome, () -> actions.run(reader, name, action, onOutcome));
+    whenConfirmed(
+        onOutcome,
+        () -> {
+          Lease lease = leases.find(reader, name);
+          if (lease != null && lease.state == Lease.State.STORING) {
+            lease.waiters.add(() -> act(reader, name, action, onOutcome));
+          } else {
+            actions.run(reader, name, action, onOutcome);
+          }
+        });
   }
 
   /** Shows a pool, also one without workers. The first request waits for a scan. */
   public void view(String reader, String prefix, Consumer<PoolView.Outcome> onOutcome) {
-    whenConfirmed(onOutcome, () -> pools.view(reader, prefix, onOutcome));
+    view(reader, prefix, null, onOutcome);
+  }
+
+  /** Shows a pool. Each request with a filter waits for a scan. */
+  public void view(
+      String reader,
+      String prefix,
+      PoolView.@Nullable Filter filter,
+      Consumer<PoolView.Outcome> onOutcome) {
+    whenConfirmed(onOutcome, () -> pools.view(reader, prefix, filter, onOutcome));
   }
 
   /**
@@ -179,6 +208,10 @@ public final class Claims {
     advance(pool);
   }
 
+  private void onExpiry(Lease lease) {
+    jobs.expire(lease);
+  }
+
   private void onLeaseChange(Lease lease) {
     pools.forEach(pool -> pool.onChange(lease));
     updateQueues(lease.name, node.streams().row(lease.name));
@@ -198,7 +231,9 @@ public final class Claims {
   }
 
   private boolean isFree(Pool pool, StreamRow row) {
-    return pool.backlog.hasWork(row) && !leases.isHeld(pool.reader, row.name());
+    Cutoff now = new Cutoff(pools.wallMillis(pool) + 1, "");
+    return now.judge(pool.reader, row) == Cutoff.Work.DUE
+        && !leases.isHeld(pool.reader, row.name());
   }
 
   /** Begins what the waiting claims of a pool need next. */
@@ -239,18 +274,30 @@ public final class Claims {
   }
 
   private void read(Pool pool, Ticket ticket, @Nullable StreamRow row) {
-    if (row != null && isFree(pool, row)) {
+    ReservedPage page = reserve(pool, ticket, row, ticket.claim.pages()::read);
+    if (page != null) {
       pool.endWaiting(ticket);
-      ReservedPage page = reserve(pool, ticket, row, ticket.claim.pages()::read);
       var _ =
           page.extent()
               .whenComplete((_, failure) -> loop.execute(() -> onRead(pool, ticket, failure)));
     }
   }
 
-  private ReservedPage reserve(Pool pool, Ticket ticket, StreamRow row, Claim.Pages pages) {
+  /** Begins to read a stream's page for a claim, or returns null if no worker may get it. */
+  private @Nullable ReservedPage reserve(
+      Pool pool, Ticket ticket, @Nullable StreamRow row, Claim.Pages pages) {
+    if (row == null || !isFree(pool, row)) {
+      return null;
+    }
     Lease lease = leases.reserve(pool.reader, row);
-    var extent = pages.read(row.forReads(), row.position(pool.reader), lease.isIsolated());
+    if (node.streams().isBeingDeleted(row)) {
+      leases.giveBack(lease, FAILURE_PAUSE); // the disk may still refuse the deletion
+      return null;
+    } else if (Lease.isUsedUp(lease.job, ticket.claim.maxAttempts())) {
+      jobs.parkUsedUp(lease);
+      return null;
+    }
+    var extent = pages.read(row.forReads(), row.position(pool.reader), lease.nextWidth());
     ticket.reserved.add(new ReservedPage(lease, row, extent));
     return ticket.reserved.getLast();
   }
@@ -279,9 +326,7 @@ public final class Claims {
         && pool.queue.size() > pool.waiting.size()
         && leases.size() < limits.leases()) {
       StreamRow row = node.streams().row(pool.queue.takeFirst());
-      if (row != null && isFree(pool, row)) {
-        var _ = reserve(pool, ticket, row, ticket.claim.pages()::readMore);
-      }
+      var _ = reserve(pool, ticket, row, ticket.claim.pages()::readMore);
     }
     var all =
         CompletableFuture.allOf(
@@ -323,9 +368,13 @@ public final class Claims {
         if (extent.next() != null && !extent.isGone()) {
           node.streams().onOffsetRead(page.row(), extent.next());
         }
-        LeaseId id = leases.start(lease, node.cluster().epoch(), extent, ticket.claim.lease());
+        LeaseId id =
+            leases.start(lease, node.cluster().epoch(), extent, ticket.claim, page.row().end().n());
+        actions.noteUse(page.row());
         started.add(lease);
-        grants.add(new Claim.Grant(lease.name, id.attempt(), id.toString()));
+        grants.add(
+            new Claim.Grant(
+                lease.name, id.attempt(), id.toString(), renewalTime(ticket.claim, page.row())));
       }
     }
     ticket.reserved.clear();
@@ -339,6 +388,13 @@ public final class Claims {
       Runnable giveBack = () -> started.forEach(lease -> leases.giveBack(lease, Duration.ZERO));
       answer(ticket, new Claim.Leased(grants, () -> loop.execute(giveBack)));
     }
+  }
+
+  private static Duration renewalTime(Claim claim, StreamRow row) {
+    Long ttl = row.settings().ttlSeconds();
+    return ttl == null || ttl * 1000 >= claim.lease().toMillis()
+        ? claim.lease()
+        : Duration.ofSeconds(Math.max(1, ttl));
   }
 
   private void answer(Ticket ticket, Outcome outcome) {

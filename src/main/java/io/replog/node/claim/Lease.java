@@ -1,7 +1,12 @@
 package io.replog.node.claim;
 
+import static java.util.Objects.requireNonNull;
+
+import io.replog.core.stream.JobState;
 import io.replog.core.stream.StreamRow;
 import io.replog.node.local.NodeLoop;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +19,9 @@ final class Lease {
     RESERVED,
     /** A worker has the page. */
     RUNNING,
-    /** No claim gets the stream until {@link #pauseEndNanos}. */
+    /** An entry with the result of the attempt is on its way to the table. */
+    STORING,
+    /** No claim gets the stream until {@link #pauseEndNanos}. The log has no such pause. */
     PAUSED,
     /** A claim may take the stream, and its lease then continues this one's history. */
     FREE,
@@ -39,26 +46,35 @@ final class Lease {
   /** Null until a worker has the page. */
   @Nullable LeaseId id;
 
-  /** Whether this master has limited the page to one append. A cap on bytes can hide its start. */
-  boolean isSingle;
+  /** How many appends this master has allowed the page. A cap on bytes can hide its start. */
+  Claim.Width width = Claim.Width.USUAL;
 
-  /** The failed attempts at this position. */
-  int failures;
+  /** The number of appends of the stream at the claim; 0 for an adopted lease. */
+  long endAtClaim;
+
+  /** See {@link Claim#maxAttempts}; 0 for an adopted lease. */
+  int maxAttempts;
+
+  /** What the table has for this position. */
+  JobState stored;
+
+  /** Differs from {@link #stored} by what the log has had no room for. */
+  JobState job;
+
+  /** What the entry of a {@link State#STORING} lease says. */
+  JobState pending = JobState.NONE;
+
+  /** The actions that wait for that entry. */
+  final List<Runnable> waiters = new ArrayList<>(0);
 
   /** The cause of the last failure. */
   String error = "";
-
-  /** The number of appends up to the end of the last failed page, if it had one append; else 0. */
-  long failedAloneUntil;
 
   /** When the first attempt at this position began. */
   long firstNanos;
 
   /** Whether the last page has shown that the data at the position is gone. */
   boolean isGone;
-
-  /** The number of appends up to the end of the last page that has failed or run out. */
-  long isolatedUntil;
 
   Lease(String reader, StreamRow row, long nowNanos) {
     this.reader = reader;
@@ -67,15 +83,41 @@ final class Lease {
     this.from = row.position(reader).n();
     this.pageFrom = Math.max(from, row.floor().n());
     this.firstNanos = nowNanos;
+    this.stored = row.job(reader);
+    this.job = stored;
   }
 
-  /** Returns whether the page may have only one append, because any of them may be the bad one. */
-  boolean isIsolated() {
-    return from < isolatedUntil;
+  /** Returns whether the master parks a job in place of a further attempt. */
+  static boolean isUsedUp(JobState job, int maxAttempts) {
+    return maxAttempts > 0 && job.attempts() >= maxAttempts && job.failedAloneUntil() > 0;
+  }
+
+  /** After a failure, a page has one append, because any of them may be the bad one. */
+  Claim.Width nextWidth() {
+    return job.isWide()
+        ? Claim.Width.WIDE
+        : from < job.isolatedUntil() ? Claim.Width.ONE : Claim.Width.USUAL;
+  }
+
+  /** Returns the job's state, as written by this lease. */
+  JobState ended() {
+    LeaseId own = requireNonNull(id);
+    return job.byLease(own.epoch(), own.serial());
+  }
+
+  /** Returns the job's state after this lease has failed. */
+  JobState failed() {
+    long to = requireNonNull(id).to();
+    return ended().failed(to, job.isWide() || width == Claim.Width.ONE || to == pageFrom + 1);
+  }
+
+  /** Returns the number of appends that are no news to the worker. */
+  long seenUntil() {
+    return Math.max(Math.max(1, requireNonNull(id).to()), job.isWide() ? endAtClaim : 0);
   }
 
   boolean isFailing() {
-    return failures > 0 && state != State.FORGOTTEN;
+    return job.attempts() > 0 && job.hold() != JobState.Hold.PARKED && state != State.FORGOTTEN;
   }
 
   /** Returns whether no claim of the reader may take the stream now. */

@@ -23,8 +23,24 @@ public sealed interface LeaseAction {
    */
   record Fail(String lease, String error, @Nullable Duration pause) implements LeaseAction {}
 
-  /** Ends a pause, if the position is still {@code from}. */
-  record Retry(Offset from) implements LeaseAction {}
+  /**
+   * Frees the stream at a later time, and forgets the attempts.
+   *
+   * @param millis a delay, or else a time on the master's wall clock
+   * @param wakesOnAppend whether a further append ends the wait too
+   */
+  record Defer(String lease, long millis, boolean isRelative, boolean wakesOnAppend)
+      implements LeaseAction {}
+
+  /** Counts an attempt, and keeps the stream from workers until a {@link Retry} or a skip. */
+  record Park(String lease, String error) implements LeaseAction {}
+
+  /**
+   * Ends a wait, if the position is still {@code from}. A parked job gets all its attempts back.
+   *
+   * @param isOnlyFailed whether to leave a deferred job alone
+   */
+  record Retry(Offset from, boolean isOnlyFailed) implements LeaseAction {}
 
   /**
    * Stores the position after the next append, if the position is still {@code from}.
@@ -42,10 +58,13 @@ public sealed interface LeaseAction {
       implements LeaseAction {}
 
   /** The end of an action. */
-  sealed interface Outcome permits Done, Skipped, Damaged, Rejected, Claim.Refusal {}
+  sealed interface Outcome permits Done, Skipped, Damaged, Rejected, WaitRefused, Claim.Refusal {}
 
-  /** The master has renewed, released, failed or retried. */
+  /** The master has done what the action asks for, now or earlier. */
   record Done() implements Outcome {}
+
+  /** The master cannot defer or park the job, and the lease goes on. */
+  record WaitRefused(String why) implements Outcome {}
 
   /** The position is after the page that was read last. */
   record Skipped(Offset next) implements Outcome {}

@@ -1,5 +1,7 @@
 package io.replog.node.claim;
 
+import io.replog.core.stream.JobState;
+import io.replog.core.stream.JobState.Hold;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
@@ -12,13 +14,20 @@ import io.replog.node.claim.LeaseAction.Rejected;
 import io.replog.node.claim.LeaseAction.Skip;
 import io.replog.node.local.NodeLoop;
 import java.time.Duration;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Carries out {@link LeaseAction}s on the node's thread, once the master has confirmed its role.
  */
-record LeaseActions(Node node, NodeLoop loop, Leases leases, ClaimLimits limits) {
+record LeaseActions(Node node, NodeLoop loop, Leases leases, JobWrites jobs, ClaimLimits limits) {
+  static final Outcome HAS_MOVED =
+      conflict(
+          "the lease has ended: the position has changed or the stream was deleted. Or the lease"
+              + " belongs to another reader or stream");
+
   /** How long a skip waits for a majority. */
   private static final Duration WRITE_TIMEOUT = Duration.ofSeconds(10);
 
@@ -31,48 +40,120 @@ record LeaseActions(Node node, NodeLoop loop, Leases leases, ClaimLimits limits)
   void run(String reader, String name, LeaseAction action, Consumer<Outcome> onOutcome) {
     switch (action) {
       case LeaseAction.Renew(String id) ->
-          onOutcome.accept(withLease(reader, name, id, _ -> leases.renew(reader, name, id)));
+          withLease(reader, name, id, Set.of(), onOutcome, _ -> renew(reader, name, id, onOutcome));
       case LeaseAction.Release(String id) ->
-          onOutcome.accept(
-              withLease(reader, name, id, lease -> leases.giveBack(lease, Duration.ZERO)));
-      case LeaseAction.Fail(String id, String error, var pause) ->
-          onOutcome.accept(withLease(reader, name, id, lease -> leases.fail(lease, error, pause)));
-      case LeaseAction.Retry(Offset from) ->
-          atPosition(
+          withLease(
               reader,
               name,
-              from,
+              id,
+              Set.of(),
               onOutcome,
-              _ -> {
-                leases.endPause(reader, name);
+              lease -> {
+                leases.giveBack(lease, Duration.ZERO);
                 onOutcome.accept(new Done());
               });
+      case LeaseAction.Fail fail ->
+          withLease(
+              reader,
+              name,
+              fail.lease(),
+              Set.of(Hold.PAUSED, Hold.PARKED),
+              onOutcome,
+              lease -> jobs.fail(lease, fail, onOutcome));
+      case LeaseAction.Defer defer ->
+          withLease(
+              reader,
+              name,
+              defer.lease(),
+              Set.of(Hold.DEFERRED),
+              onOutcome,
+              lease -> jobs.defer(lease, defer, onOutcome));
+      case LeaseAction.Park(String id, String error) ->
+          withLease(
+              reader,
+              name,
+              id,
+              Set.of(Hold.PARKED),
+              onOutcome,
+              lease -> jobs.park(lease, error, onOutcome));
+      case LeaseAction.Retry(Offset from, boolean isOnlyFailed) ->
+          atPosition(
+              reader, name, from, onOutcome, row -> retry(reader, row, isOnlyFailed, onOutcome));
       case Skip skip ->
           atPosition(
               reader, name, skip.from(), onOutcome, row -> skip(reader, row, skip, onOutcome));
     }
   }
 
-  private Outcome withLease(String reader, String name, String text, Consumer<Lease> change) {
-    Lease lease = leases.running(reader, name, text);
-    if (lease == null) {
-      LeaseId id = LeaseId.parse(text);
-      StreamRow row = node.streams().row(name);
-      if (id == null) {
-        return conflict("the lease is unknown; send the member \"lease\" of a claimed page");
-      } else if (row == null || !id.fits(reader, row)) {
-        return conflict(
-            "the lease has ended: the position has changed or the stream was deleted. Or the lease"
-                + " belongs to another reader or stream");
-      } else if (id.epoch() == node.cluster().epoch() || !leases.mayAdopt(reader, row, id)) {
-        return conflict("the lease has ended, and another worker may have the page");
-      } else if (leases.size() >= limits.leases()) {
-        return new Claim.TooMany("leases", limits.leases());
-      }
-      lease = leases.adopt(reader, row, id);
+  /** Counts a lease as a use of its stream, so that a later master knows of that. */
+  void noteUse(@Nullable StreamRow row) {
+    if (row != null && row.settings().ttlSeconds() != null) {
+      node.streams().renew(row.name());
     }
-    change.accept(lease);
-    return new Done();
+  }
+
+  /**
+   * Passes on the running lease with this id, which it adopts if necessary; or else answers.
+   *
+   * @param results what the action leaves in the job's state, by which its repetition is known
+   */
+  private void withLease(
+      String reader,
+      String name,
+      String text,
+      Set<Hold> results,
+      Consumer<Outcome> onOutcome,
+      Consumer<Lease> next) {
+    Lease lease = leases.running(reader, name, text);
+    if (lease != null) {
+      next.accept(lease);
+      return;
+    }
+    LeaseId id = LeaseId.parse(text);
+    StreamRow row = node.streams().row(name);
+    if (id == null) {
+      onOutcome.accept(
+          conflict("the lease is unknown; send the member \"lease\" of a claimed page"));
+    } else if (row == null || !id.fits(reader, row) || node.streams().isBeingDeleted(row)) {
+      onOutcome.accept(HAS_MOVED);
+    } else if (id.isLeaseOf(row.job(reader)) && results.contains(row.job(reader).hold())) {
+      onOutcome.accept(new Done());
+    } else if (id.epoch() == node.cluster().epoch() || !leases.mayAdopt(reader, row, id)) {
+      onOutcome.accept(conflict("the lease has ended, and another worker may have the page"));
+    } else if (leases.size() >= limits.leases()) {
+      onOutcome.accept(new Claim.TooMany("leases", limits.leases()));
+    } else {
+      next.accept(leases.adopt(reader, row, id));
+    }
+  }
+
+  private void renew(String reader, String name, String id, Consumer<Outcome> onOutcome) {
+    leases.renew(reader, name, id);
+    noteUse(node.streams().row(name));
+    onOutcome.accept(new Done());
+  }
+
+  private void retry(
+      String reader, StreamRow row, boolean isOnlyFailed, Consumer<Outcome> onOutcome) {
+    leases.endPause(reader, row.name());
+    long now = loop.currentTimeMillis();
+    UnaryOperator<JobState> retried =
+        job ->
+            job.dueMillis(row.end().n()) <= now || (isOnlyFailed && job.hold() == Hold.DEFERRED)
+                ? job
+                : job.retried();
+    if (retried.apply(row.job(reader)).equals(row.job(reader))) {
+      onOutcome.accept(new Done());
+    } else {
+      jobs.change(
+          new Lease(reader, row, loop.nanoTime()),
+          retried,
+          outcome ->
+              onOutcome.accept(
+                  outcome instanceof StreamOutcome.ReaderStored
+                      ? new Done()
+                      : new Rejected(outcome)));
+    }
   }
 
   private void atPosition(
@@ -100,17 +181,17 @@ record LeaseActions(Node node, NodeLoop loop, Leases leases, ClaimLimits limits)
       return;
     }
     Lease lease = leases.find(reader, row.name());
-    long failedAloneUntil = lease == null ? 0 : lease.failedAloneUntil;
+    JobState job = lease == null ? row.job(reader) : lease.job;
     var _ =
         skip.pages()
-            .read(row.forReads(), position, true)
+            .read(row.forReads(), position, Claim.Width.ONE)
             .whenComplete(
                 (page, failure) ->
                     loop.execute(
                         () -> {
                           if (failure != null) {
                             onOutcome.accept(new Claim.Unreadable(failure));
-                          } else if (!skip.isForced() && mayBeGood(page, failedAloneUntil)) {
+                          } else if (!skip.isForced() && mayBeGood(page, job)) {
                             onOutcome.accept(conflict(MAY_BE_GOOD));
                           } else {
                             store(reader, row.name(), page.next(), skip, onOutcome);
@@ -122,9 +203,10 @@ record LeaseActions(Node node, NodeLoop loop, Leases leases, ClaimLimits limits)
    * Returns whether a page of one append has data that has not failed alone. The position does not
    * tell which append that is, because a cap moves the append that follows the beginning.
    */
-  private static boolean mayBeGood(Claim.Extent page, long failedAloneUntil) {
+  private static boolean mayBeGood(Claim.Extent page, JobState job) {
     Offset next = page.next();
-    return !page.isGone() && next != null && next.n() != failedAloneUntil;
+    boolean isGivenUp = job.hold() == Hold.PARKED || (job.isWide() && job.attempts() > 0);
+    return !isGivenUp && !page.isGone() && next != null && next.n() != job.failedAloneUntil();
   }
 
   private void store(

@@ -1,5 +1,6 @@
 package io.replog.node.claim;
 
+import io.replog.core.stream.JobState;
 import io.replog.core.stream.StreamRow;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -47,6 +48,15 @@ record LeaseId(
         && reading == reading(reader, row.id())
         && from == row.position(reader).n()
         && from < row.end().n();
+  }
+
+  /** Returns whether the end of this lease has written the state. */
+  boolean isLeaseOf(JobState job) {
+    return epoch == job.leaseEpoch() && serial == job.leaseSerial();
+  }
+
+  boolean isAfterLeaseOf(JobState job) {
+    return epoch == job.leaseEpoch() ? serial > job.leaseSerial() : epoch > job.leaseEpoch();
   }
 
   @Override

@@ -3,6 +3,7 @@ package io.replog.node.claim;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 
+import io.replog.core.stream.JobState;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamRow;
 import io.replog.node.claim.Lease.State;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * stream is deleted. On the node's thread only, except for the counters.
  */
 final class Leases {
-  /** Beyond this many ended leases, the oldest one forgets its attempts and its pause. */
+  /** Beyond this many ended leases, the oldest one forgets its error, and what the log lacks. */
   private static final int MAX_ENDED = 20_000;
 
   private static final int ERROR_BYTES = 1024;
@@ -35,18 +36,17 @@ final class Leases {
   /** While all errors together are longer than this, a new one gets a tenth of its bytes. */
   private static final int MAX_ERROR_CHARS = 2 << 20;
 
-  private static final Duration FIRST_PAUSE = Duration.ofSeconds(1);
-  private static final Duration LONGEST_PAUSE = Duration.ofMinutes(5);
-  private static final String EXPIRED = "the lease has ended without a result from its worker";
-
   private final NodeLoop loop;
   private final Consumer<Lease> onChange;
+  private final Consumer<Lease> onExpiry;
   private final Map<String, Map<String, Lease>> byStream = new HashMap<>();
 
-  /** Reserved or running. A pause takes no place here, so failing streams stop no others. */
+  /**
+   * Reserved, running or storing. A pause takes no place here, so failing streams stop no others.
+   */
   private final Set<Lease> held = new LinkedHashSet<>();
 
-  /** Paused or free. They stay for their attempts, their error and their isolation. */
+  /** Paused or free. They stay for their error and their isolation. */
   private final LinkedHashSet<Lease> ended = new LinkedHashSet<>();
 
   /** The ids of earlier masters that this one has adopted, so that none begins a second time. */
@@ -61,8 +61,10 @@ final class Leases {
    * Creates the empty set.
    *
    * @param onChange gets each lease whose state has changed
+   * @param onExpiry must end each lease that has run out
    */
-  Leases(NodeLoop loop, Consumer<Lease> onChange) {
+  Leases(NodeLoop loop, Consumer<Lease> onChange, Consumer<Lease> onExpiry) {
+    this.onExpiry = onExpiry;
     this.loop = loop;
     this.onChange = onChange;
   }
@@ -97,16 +99,19 @@ final class Leases {
     return lease != null && lease.blocksClaims();
   }
 
+  /** Returns whether a worker of any reader has a stream, or is about to get it. */
+  boolean isLeased(String name) {
+    return byStream.getOrDefault(name, Map.of()).values().stream().anyMatch(held::contains);
+  }
+
   /** Holds a stream without a deadline. No worker of the reader may have it. */
   Lease reserve(String reader, StreamRow row) {
     Lease lease = new Lease(reader, row, loop.nanoTime());
     Lease earlier = find(reader, row.name());
     if (earlier != null) {
-      lease.failures = earlier.failures;
-      lease.failedAloneUntil = earlier.failedAloneUntil;
+      lease.job = earlier.job;
       lease.firstNanos = earlier.firstNanos;
       lease.isGone = earlier.isGone;
-      lease.isolatedUntil = earlier.isolatedUntil;
       setError(lease, earlier.error);
       retire(earlier);
     }
@@ -114,10 +119,12 @@ final class Leases {
     return lease;
   }
 
-  LeaseId start(Lease lease, long epoch, Claim.Extent page, Duration length) {
+  LeaseId start(Lease lease, long epoch, Claim.Extent page, Claim claim, long endAtClaim) {
     Offset next = page.next();
     lease.isGone = page.isGone();
-    lease.isSingle = lease.isIsolated();
+    lease.width = lease.nextWidth();
+    lease.endAtClaim = endAtClaim;
+    lease.maxAttempts = claim.maxAttempts();
     LeaseId id =
         new LeaseId(
             epoch,
@@ -125,8 +132,8 @@ final class Leases {
             LeaseId.reading(lease.reader, lease.streamId),
             lease.from,
             next == null ? lease.from : next.n(),
-            length.toMillis(),
-            lease.failures + 1);
+            claim.lease().toMillis(),
+            lease.job.attempts() + 1);
     run(lease, id);
     return id;
   }
@@ -135,6 +142,8 @@ final class Leases {
   boolean mayAdopt(String reader, StreamRow row, LeaseId id) {
     Lease other = find(reader, row.name());
     return id.fits(reader, row)
+        && id.isAfterLeaseOf(row.job(reader))
+        && row.job(reader).hold() != JobState.Hold.PARKED
         && !adopted.contains(id)
         && (other == null || other.state == State.FREE || other.state == State.RESERVED);
   }
@@ -146,7 +155,7 @@ final class Leases {
       adopted.removeFirst();
     }
     Lease lease = reserve(reader, row);
-    lease.failures = Math.max(lease.failures, id.attempt() - 1);
+    lease.job = lease.job.withAttemptsFrom(id.attempt() - 1);
     run(lease, id);
     return lease;
   }
@@ -166,12 +175,33 @@ final class Leases {
     }
   }
 
-  void fail(Lease lease, String error, @Nullable Duration pause) {
-    long doubled = FIRST_PAUSE.toMillis() << Math.min(lease.failures, 20);
-    countFailure(lease, error);
-    end(
-        lease,
-        pause == null ? Duration.ofMillis(Math.min(doubled, LONGEST_PAUSE.toMillis())) : pause);
+  /** Holds a stream until the table has the job's next state. */
+  void beginStoring(Lease lease, JobState next, String error) {
+    lease.pending = next;
+    setError(lease, cut(error, errorChars < MAX_ERROR_CHARS ? ERROR_BYTES : ERROR_BYTES / 10));
+    move(lease, State.STORING);
+  }
+
+  /** Limits the wait for an entry that may never come. */
+  void awaitEntry(Lease lease, Duration limit) {
+    if (lease.state == State.STORING) {
+      lease.timer = loop.schedule(limit, () -> move(lease, State.FREE));
+    }
+  }
+
+  /** Lets a worker go on, because the master has refused its entry. */
+  void resume(Lease lease) {
+    if (lease.state == State.STORING) {
+      run(lease, requireNonNull(lease.id));
+    }
+  }
+
+  /** Ends a lease whose entry the master has refused. Its result lasts while this master leads. */
+  void endInMemory(Lease lease, JobState next, Duration pause) {
+    if (lease.state == State.STORING) {
+      lease.job = next;
+      end(lease, pause);
+    }
   }
 
   void endPause(String reader, String name) {
@@ -193,10 +223,13 @@ final class Leases {
       } else if (row.position(lease.reader).n() != lease.from) {
         forget(lease);
         Lease next = new Lease(lease.reader, row, loop.nanoTime());
-        next.isolatedUntil = lease.isolatedUntil;
-        if (next.from > lease.from && next.isIsolated()) { // a reset ends the isolation
+        next.job = lease.job.afterMove();
+        // a reset ends the isolation
+        if (next.from > lease.from && next.nextWidth() == Claim.Width.ONE) {
           add(next, State.FREE);
         }
+      } else if (!row.job(lease.reader).equals(lease.stored)) {
+        onJobChange(lease, row.job(lease.reader));
       }
     }
   }
@@ -214,17 +247,22 @@ final class Leases {
             Duration.ofMillis(id.millis()),
             () -> {
               expired.incrementAndGet();
-              countFailure(lease, EXPIRED);
-              end(lease, Duration.ZERO);
+              onExpiry.accept(lease);
             });
   }
 
-  private void countFailure(Lease lease, String error) {
-    long to = requireNonNull(lease.id).to();
-    lease.failures++;
-    lease.failedAloneUntil = lease.isSingle || to == lease.pageFrom + 1 ? to : 0;
-    lease.isolatedUntil = Math.max(lease.isolatedUntil, to);
-    setError(lease, cut(error, errorChars < MAX_ERROR_CHARS ? ERROR_BYTES : ERROR_BYTES / 10));
+  /** A deferred job needs nothing but its row. */
+  private void onJobChange(Lease lease, JobState next) {
+    lease.stored = next;
+    lease.job = next;
+    boolean isOwn = lease.state == State.STORING && next.equals(lease.pending);
+    if (isOwn && next.hold() == JobState.Hold.DEFERRED) {
+      forget(lease);
+    } else if (isOwn || lease.state == State.PAUSED || lease.state == State.RESERVED) {
+      move(lease, State.FREE);
+    } else {
+      onChange.accept(lease);
+    }
   }
 
   private void setError(Lease lease, String error) {
@@ -261,13 +299,21 @@ final class Leases {
   private void move(Lease lease, State state) {
     lease.timer.cancel();
     lease.state = state;
-    boolean isHeld = state == State.RESERVED || state == State.RUNNING;
+    if (state != State.STORING) {
+      wakeWaiters(lease);
+    }
+    boolean isHeld = state == State.RESERVED || state == State.RUNNING || state == State.STORING;
     (isHeld ? ended : held).remove(lease);
     (isHeld ? held : ended).add(lease);
     if (ended.size() > MAX_ENDED) {
       forget(ended.getFirst());
     }
     onChange.accept(lease);
+  }
+
+  private void wakeWaiters(Lease lease) {
+    lease.waiters.forEach(loop::execute);
+    lease.waiters.clear();
   }
 
   private void forget(Lease lease) {
@@ -278,6 +324,7 @@ final class Leases {
   private void retire(Lease lease) {
     lease.timer.cancel();
     lease.state = State.FORGOTTEN;
+    wakeWaiters(lease);
     setError(lease, "");
     held.remove(lease);
     ended.remove(lease);

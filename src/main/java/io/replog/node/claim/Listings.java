@@ -54,8 +54,9 @@ final class Listings {
     waiting.clear();
     List<PoolView.Totals> totals = pools.totals();
     List<Name> known = pools.claimedOrForgotten();
+    Cutoff now = new Cutoff(loop.currentTimeMillis(), "");
     StreamTable.Snapshot table = node.streams().snapshot();
-    var found = CompletableFuture.supplyAsync(() -> search(table, known), scanner);
+    var found = CompletableFuture.supplyAsync(() -> search(table, known, now), scanner);
     var _ =
         found.whenComplete(
             (_, _) ->
@@ -69,7 +70,7 @@ final class Listings {
                     }));
   }
 
-  private static List<Unclaimed> search(StreamTable.Snapshot table, List<Name> known) {
+  private static List<Unclaimed> search(StreamTable.Snapshot table, List<Name> known, Cutoff now) {
     Map<String, Unclaimed> byReader = new TreeMap<>();
     table
         .streams("", "")
@@ -79,6 +80,7 @@ final class Listings {
               for (StreamRow.Reader reader : row.readers()) {
                 String name = reader.name();
                 if (isBehind(name, row)
+                    && now.judge(name, row) != Cutoff.Work.DEFERRED
                     && known.stream().noneMatch(pool -> pool.has(name, row.name()))) {
                   byReader.merge(name, new Unclaimed(name, folderOf(row.name()), 1), Listings::sum);
                 }

@@ -1,6 +1,7 @@
 package io.replog.node.claim;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
 import static java.util.concurrent.TimeUnit.NANOSECONDS;
 
 import io.replog.core.stream.Offset;
@@ -8,6 +9,7 @@ import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
 import io.replog.node.api.StreamApi;
 import io.replog.node.claim.Claims.Ticket;
+import io.replog.node.claim.Cutoff.Work;
 import io.replog.node.claim.PoolView.Behind;
 import io.replog.node.claim.PoolView.State;
 import io.replog.node.claim.PoolView.Totals;
@@ -31,13 +33,20 @@ import org.jspecify.annotations.Nullable;
  */
 final class Pool {
   /** The totals as the node's thread has last published them. */
-  private record Counts(
-      long streams, long appends, int held, int running, int failing, int idle, long oldestNanos) {}
+  private record Published(Totals totals, long oldestNanos) {}
+
+  private static final String NO_ERROR = "this master has no text for the failure";
 
   final String reader;
   final String prefix;
   final WorkQueue queue;
-  final Backlog backlog;
+  Backlog backlog;
+  Timetable timetable;
+
+  /** Fires when the next job is due, which is at {@link #timerMillis}. */
+  NodeLoop.Timer timer = () -> {};
+
+  long timerMillis = Long.MAX_VALUE;
 
   /** The claims that wait, and those whose page is being read. */
   final Set<Ticket> open = new LinkedHashSet<>();
@@ -50,6 +59,9 @@ final class Pool {
 
   /** The requests that wait for the first scan. */
   final List<Consumer<PoolView.Outcome>> viewers = new ArrayList<>();
+
+  /** The requests that wait for the next scan. */
+  final List<Search> searches = new ArrayList<>();
 
   /** False while the pool has only been viewed. */
   volatile boolean isClaimed;
@@ -65,15 +77,40 @@ final class Pool {
   /** In the order of their first failures. */
   private final LinkedHashMap<String, Lease> failing = new LinkedHashMap<>();
 
-  private final NodeLoop loop;
-  private volatile @Nullable Counts counts;
+  /** Those of them whose rows have no attempts, because the log has had no room. */
+  private final Set<String> failingInMemory = new HashSet<>();
 
-  Pool(String reader, String prefix, NodeLoop loop, ClaimLimits limits, AtomicLong queuedBytes) {
+  private final NodeLoop loop;
+  private final ClaimLimits limits;
+  private final AtomicLong timedBytes;
+  private long dropped;
+  private volatile @Nullable Published published;
+
+  Pool(
+      String reader,
+      String prefix,
+      NodeLoop loop,
+      ClaimLimits limits,
+      AtomicLong queuedBytes,
+      AtomicLong timedBytes) {
     this.reader = reader;
     this.prefix = prefix;
     this.loop = loop;
-    this.queue = new WorkQueue(limits, queuedBytes);
-    this.backlog = new Backlog(reader, prefix, limits.queueBytes() / limits.queues());
+    this.queue = new WorkQueue(prefix, limits, queuedBytes);
+    this.limits = limits;
+    this.timedBytes = timedBytes;
+    this.timetable = new Timetable(reader, limits, timedBytes, loop.currentTimeMillis());
+    this.backlog = new Backlog(reader, timetable::cutoff, limits.queueBytes() / limits.queues());
+  }
+
+  /** Forgets what scans have found, so that the next one counts anew. */
+  void clear() {
+    queue.clear();
+    timer.cancel();
+    timerMillis = Long.MAX_VALUE;
+    timetable.clear();
+    timetable = new Timetable(reader, limits, timedBytes, loop.currentTimeMillis());
+    backlog = new Backlog(reader, timetable::cutoff, limits.queueBytes() / limits.queues());
   }
 
   PoolView.Name name() {
@@ -107,11 +144,30 @@ final class Pool {
     publish();
   }
 
-  void onChange(StreamTable.Applied change) {
-    if (change.name().startsWith(prefix)) {
-      backlog.onChange(change, loop.nanoTime());
-      publish();
+  /** Takes a change of a stream under the prefix, before the leases do. */
+  void onChange(StreamTable.Applied change, Leases leases) {
+    backlog.onChange(change, loop.nanoTime());
+    timetable.onChange(change.before(), change.after());
+    StreamRow before = change.before();
+    StreamRow after = change.after();
+    if (before != null && !before.gone()) {
+      long goneUntil = after == null || after.gone() ? before.end().n() : after.floor().n();
+      long doneUntil = Math.max(before.floor().n(), before.position(reader).n());
+      Lease lease = goneUntil > doneUntil ? leases.find(reader, change.name()) : null;
+      if (lease != null && lease.state == Lease.State.RUNNING) {
+        doneUntil = Math.max(doneUntil, requireNonNull(lease.id).to()); // a handler may delete
+      }
+      dropped += Math.max(0, goneUntil - doneUntil);
     }
+    publish();
+  }
+
+  /** Lets the next job of the timetable, which is in this row, count as due. */
+  void release(StreamRow row) {
+    Work before = timetable.cutoff().judge(reader, row);
+    timetable.releaseNext();
+    backlog.onReleased(row, before, loop.nanoTime());
+    publish();
   }
 
   /** The lease may be of another pool, whose prefix overlaps this one. */
@@ -119,6 +175,7 @@ final class Pool {
     if (lease.reader.equals(reader) && lease.name.startsWith(prefix)) {
       mark(held, lease.name, lease.blocksClaims());
       mark(running, lease.name, lease.state == Lease.State.RUNNING);
+      mark(failingInMemory, lease.name, lease.isFailing() && lease.stored.attempts() == 0);
       if (lease.isFailing()) {
         failing.put(lease.name, lease);
       } else {
@@ -135,74 +192,100 @@ final class Pool {
       if (!failing.isEmpty()) {
         oldest = Math.min(oldest, failing.firstEntry().getValue().firstNanos);
       }
-      counts =
-          new Counts(
-              backlog.streams(),
-              backlog.appends(),
-              held.size(),
+      JobCounts counts = backlog.counts();
+      Totals totals =
+          new Totals(
+              reader,
+              prefix,
+              counts.streams,
+              counts.appends,
+              Math.max(0, counts.streams - counts.paused - held.size()),
               running.size(),
-              failing.size(),
+              counts.failing + failingInMemory.size(),
               waiting.size(),
-              oldest);
+              0,
+              counts.deferred,
+              counts.parked,
+              dropped);
+      published = new Published(totals, oldest);
     }
   }
 
   /** Returns null until the first scan has ended. */
   @Nullable Totals totals() {
-    Counts last = counts;
+    Published last = published;
     return last == null
         ? null
-        : new Totals(
-            reader,
-            prefix,
-            last.streams(),
-            last.appends(),
-            last.streams() - last.held(),
-            last.running(),
-            last.failing(),
-            last.idle(),
-            last.streams() == 0 ? 0 : NANOSECONDS.toMillis(loop.nanoTime() - last.oldestNanos()));
+        : last.totals().withOldestWait(NANOSECONDS.toMillis(loop.nanoTime() - last.oldestNanos()));
   }
 
   /** Returns the view. The first scan must have ended. */
   PoolView.Details details(StreamApi streams, Leases leases) {
-    long now = loop.nanoTime();
+    Stream<String> names =
+        Stream.of(
+                failing.keySet().stream().limit(Backlog.SHOWN),
+                backlog.troubled(),
+                backlog.oldest())
+            .flatMap(some -> some)
+            .distinct();
     List<Behind> behind =
-        Stream.concat(failing.keySet().stream(), backlog.oldest())
-            .distinct()
-            .limit(Backlog.SHOWN)
-            .map(name -> behind(requireNonNull(streams.row(name)), leases.find(reader, name), now))
+        describe(names, streams, leases)
             .sorted(
                 Comparator.comparing((Behind stream) -> stream.error() == null)
                     .thenComparingLong(stream -> -stream.sinceMillis()))
             .toList();
-    return new PoolView.Details(requireNonNull(totals()), behind);
+    return new PoolView.Details(requireNonNull(totals()), behind, null);
   }
 
-  private Behind behind(StreamRow row, @Nullable Lease known, long now) {
-    Lease lease = known == null ? new Lease(reader, row, now) : known;
+  /** Returns the view with what a {@link Search} has found. */
+  PoolView.Details details(List<String> found, StreamApi streams, Leases leases) {
+    return new PoolView.Details(
+        requireNonNull(totals()),
+        describe(found.stream(), streams, leases).toList(),
+        found.size() > Backlog.SHOWN ? found.get(Backlog.SHOWN - 1) : null);
+  }
+
+  private Stream<Behind> describe(Stream<String> names, StreamApi streams, Leases leases) {
+    return names
+        .limit(Backlog.SHOWN)
+        .map(streams::row)
+        .filter(row -> timetable.cutoff().judge(reader, row) != Work.NONE)
+        .map(row -> behind(requireNonNull(row), leases));
+  }
+
+  private Behind behind(StreamRow row, Leases leases) {
+    long now = loop.nanoTime();
+    Lease lease = requireNonNullElse(leases.find(reader, row.name()), new Lease(reader, row, now));
     Offset from = row.position(reader);
+    Work work = timetable.cutoff().judge(reader, row);
     boolean isRunning = lease.state == Lease.State.RUNNING;
+    boolean hasFailed = lease.isFailing() || work == Work.PARKED;
     State state;
-    if (lease.isGone || (from.n() < row.floor().n() && !from.equals(Offset.BEGINNING))) {
+    if (work == Work.PARKED || work == Work.DEFERRED) {
+      state = work == Work.PARKED ? State.PARKED : State.DEFERRED;
+    } else if (lease.isGone || (from.n() < row.floor().n() && !from.equals(Offset.BEGINNING))) {
       state = State.GONE;
     } else if (isRunning) {
       state = State.RUNNING;
     } else {
-      state = lease.isFailing() ? State.FAILING : State.WAITING;
+      state = hasFailed ? State.FAILING : State.WAITING;
+    }
+    Long retryInMillis = null;
+    if (lease.state == Lease.State.PAUSED) {
+      retryInMillis = NANOSECONDS.toMillis(Math.max(0, lease.pauseEndNanos - now));
+    } else if (work.hasTime()) {
+      retryInMillis = Math.max(0, lease.stored.untilMillis() - loop.currentTimeMillis());
     }
     return new Behind(
         row.forReads(),
         from,
-        backlog.lag(row),
+        JobCounts.lag(reader, row),
         state,
-        lease.failures + (isRunning ? 1 : 0),
-        lease.isFailing() ? lease.error : null,
-        lease.failedAloneUntil > 0,
+        lease.job.attempts() + (isRunning ? 1 : 0),
+        !hasFailed ? null : lease.error.isEmpty() ? NO_ERROR : lease.error,
+        lease.job.failedAloneUntil() > 0,
         NANOSECONDS.toMillis(now - Math.min(backlog.sinceNanos(row.name(), now), lease.firstNanos)),
-        lease.state == Lease.State.PAUSED
-            ? NANOSECONDS.toMillis(Math.max(0, lease.pauseEndNanos - now))
-            : null);
+        retryInMillis);
   }
 
   private static void mark(Set<String> names, String name, boolean isMember) {

@@ -25,8 +25,22 @@ public final class PoolView {
   /** The master keeps the pool, because so many of its workers have a lease or wait for one. */
   public record InUse(int workers) implements Outcome {}
 
-  /** One pool, with its failing streams and then those that have waited longest. */
-  public record Details(Totals totals, List<Behind> behind) implements Outcome {}
+  /**
+   * Selects the streams of a view, which then come in the order of their names.
+   *
+   * @param state {@code FAILING}, {@code DEFERRED} or {@code PARKED}
+   * @param after the last name of the previous page, or empty
+   */
+  public record Filter(State state, String after) {}
+
+  /**
+   * One pool. Without a {@link Filter}, its failing and parked streams come first, and then those
+   * that have waited longest.
+   *
+   * @param next the {@link Filter#after} of the next page, or null
+   */
+  public record Details(Totals totals, List<Behind> behind, @Nullable String next)
+      implements Outcome {}
 
   /** The pools that workers have claimed from, by reader and prefix. */
   public record Listing(List<Totals> pools, List<Unclaimed> unclaimed) implements Outcome {}
@@ -42,10 +56,13 @@ public final class PoolView {
   /**
    * The sums of a pool.
    *
-   * @param streams those with appends after the reader's position
+   * @param streams those with appends after the reader's position, unless they are deferred or
+   *     parked
    * @param appends the sum of their lags
    * @param queued streams that a claim could get now
    * @param failing streams whose last attempt has failed, also while a worker tries again
+   * @param dropped the unfinished appends that an expiry, a deletion, a cap or a cut has taken
+   *     since this master has known the pool
    */
   public record Totals(
       String reader,
@@ -54,15 +71,41 @@ public final class PoolView {
       long appends,
       long queued,
       int running,
-      int failing,
+      long failing,
       int idleWorkers,
-      long oldestWaitMillis) {}
+      long oldestWaitMillis,
+      long deferred,
+      long parked,
+      long dropped) {
+    /** Returns the totals of a pool without work. */
+    public static Totals empty(Name pool) {
+      return new Totals(pool.reader(), pool.prefix(), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0);
+    }
+
+    Totals withOldestWait(long millis) {
+      return new Totals(
+          reader,
+          prefix,
+          streams,
+          appends,
+          queued,
+          running,
+          failing,
+          idleWorkers,
+          streams == 0 ? 0 : millis,
+          deferred,
+          parked,
+          dropped);
+    }
+  }
 
   /** What happens to a stream that has work. */
   public enum State {
     WAITING,
     RUNNING,
     FAILING,
+    DEFERRED,
+    PARKED,
     /** A cap, a cut or a gap has passed the position. */
     GONE
   }
@@ -74,7 +117,7 @@ public final class PoolView {
    * @param attempt the last one that has begun at this position, or 0
    * @param error null unless an attempt at this position has failed
    * @param failedAlone whether the page of that failure had only the next append
-   * @param retryInMillis null unless the stream pauses
+   * @param retryInMillis null unless the stream pauses, or is deferred
    */
   public record Behind(
       StreamRow row,

@@ -1,5 +1,7 @@
 package io.replog.node.claim;
 
+import io.replog.core.NodeRole;
+import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
 import io.replog.node.api.Node;
 import io.replog.node.local.NodeLoop;
@@ -36,14 +38,18 @@ final class Pools implements Iterable<Pool> {
   /** Also the shortest time between two scans for the streams that a view lacks. */
   private static final Duration UPKEEP_INTERVAL = Duration.ofSeconds(5);
 
+  private static final int MAX_RELEASES_PER_TURN = 256;
+
   private final Node node;
   private final NodeLoop loop;
   private final Executor scanner;
   private final ClaimLimits limits;
   private final Leases leases;
   private final Consumer<Pool> onScanned;
+  private final Consumer<StreamRow> onDue;
   private final List<Pool> pools = new CopyOnWriteArrayList<>();
   private final AtomicLong queuedBytes = new AtomicLong();
+  private final AtomicLong timedBytes = new AtomicLong();
 
   /** The pools that an operator has retired since their last claim, the oldest first. */
   private final List<PoolView.Name> forgotten = new CopyOnWriteArrayList<>();
@@ -60,7 +66,9 @@ final class Pools implements Iterable<Pool> {
       Executor scanner,
       ClaimLimits limits,
       Leases leases,
-      Consumer<Pool> onScanned) {
+      Consumer<Pool> onScanned,
+      Consumer<StreamRow> onDue) {
+    this.onDue = onDue;
     this.node = node;
     this.loop = loop;
     this.scanner = scanner;
@@ -87,14 +95,22 @@ final class Pools implements Iterable<Pool> {
     return pool;
   }
 
-  void view(String reader, String prefix, Consumer<PoolView.Outcome> onOutcome) {
+  void view(
+      String reader,
+      String prefix,
+      PoolView.@Nullable Filter filter,
+      Consumer<PoolView.Outcome> onOutcome) {
     Pool pool = findOrAdd(reader, prefix);
     if (pool == null) {
       onOutcome.accept(tooMany());
       return;
     }
     pool.viewedNanos = loop.nanoTime();
-    pool.viewers.add(onOutcome);
+    if (filter == null) {
+      pool.viewers.add(onOutcome);
+    } else {
+      pool.searches.add(new Search(reader, filter, found -> onOutcome.accept(page(pool, found))));
+    }
     scanIfNeeded(pool);
     show(pool);
   }
@@ -146,10 +162,39 @@ final class Pools implements Iterable<Pool> {
   }
 
   void scanIfNeeded(Pool pool) {
-    if ((!pool.backlog.isCounted() || needsQueue(pool)) && !pool.equals(scanning)) {
+    if (needsScan(pool) && !pool.equals(scanning)) {
       toScan.add(pool);
       scanNext();
     }
+  }
+
+  /** Takes a change of the table, before the leases do. */
+  void onChange(StreamTable.Applied change) {
+    for (Pool pool : pools) {
+      if (change.name().startsWith(pool.prefix)) {
+        pool.onChange(change, leases);
+        scheduleRelease(pool);
+      }
+    }
+  }
+
+  /**
+   * Returns the time on the wall clock. If that has gone back, jobs that count as due may wait
+   * again, so the pool begins anew.
+   */
+  long wallMillis(Pool pool) {
+    long now = loop.currentTimeMillis();
+    Timetable outdated = pool.timetable;
+    if (now < outdated.cutoff().millis()) {
+      loop.execute(
+          () -> {
+            if (pools.contains(pool) && pool.timetable.equals(outdated)) {
+              pool.clear();
+              onScanned.accept(pool);
+            }
+          });
+    }
+    return now;
   }
 
   /** Drops all pools, because this node is not the active master. They must have no claims. */
@@ -167,7 +212,7 @@ final class Pools implements Iterable<Pool> {
     if (pools.size() >= limits.queues() && !dropLeastNeeded()) {
       return null;
     }
-    Pool pool = new Pool(reader, prefix, loop, limits, queuedBytes);
+    Pool pool = new Pool(reader, prefix, loop, limits, queuedBytes, timedBytes);
     pool.viewedNanos = loop.nanoTime();
     leases.all().forEach(pool::onChange);
     pools.add(pool);
@@ -182,7 +227,7 @@ final class Pools implements Iterable<Pool> {
             .filter(pool -> isUnclaimedFor(pool, PROTECTED))
             .min(
                 Comparator.comparing((Pool pool) -> pool.isClaimed)
-                    .thenComparing(pool -> pool.isClaimed && pool.backlog.streams() > 0)
+                    .thenComparing(pool -> pool.isClaimed && pool.backlog.counts().streams > 0)
                     .thenComparingLong(
                         pool -> pool.isClaimed ? pool.claimedNanos : pool.viewedNanos));
     least.ifPresent(pool -> drop(pool, tooMany()));
@@ -197,8 +242,10 @@ final class Pools implements Iterable<Pool> {
   private void drop(Pool pool, Claim.Refusal why) {
     pools.remove(pool);
     toScan.remove(pool);
-    pool.queue.clear();
+    pool.clear();
     answerViewers(pool, why);
+    pool.searches.forEach(search -> search.result().run());
+    pool.searches.clear();
   }
 
   private void scheduleUpkeep() {
@@ -217,12 +264,48 @@ final class Pools implements Iterable<Pool> {
       }
       if (!pool.isClaimed && loop.nanoTime() - pool.viewedNanos >= VIEWED.toNanos()) {
         drop(pool, tooMany());
-      } else if (pool.backlog.lacksStreams() && !pool.equals(scanning)) {
+      } else if ((pool.backlog.lacksStreams() || needsScan(pool)) && !pool.equals(scanning)) {
         toScan.add(pool);
       }
     }
     scanNext();
     scheduleUpkeep();
+  }
+
+  private void scheduleRelease(Pool pool) {
+    long next = pool.timetable.nextMillis();
+    if (next < pool.timerMillis) {
+      pool.timer.cancel();
+      pool.timerMillis = next;
+      // the wall clock may jump meanwhile
+      long millis = Math.clamp(next - loop.currentTimeMillis(), 0, UPKEEP_INTERVAL.toMillis());
+      pool.timer = loop.schedule(Duration.ofMillis(millis), () -> release(pool));
+    }
+  }
+
+  private void release(Pool pool) {
+    pool.timerMillis = Long.MAX_VALUE;
+    long now = wallMillis(pool);
+    for (int i = 0; i < MAX_RELEASES_PER_TURN && pool.timetable.nextMillis() <= now; i++) {
+      StreamRow row = Objects.requireNonNull(node.streams().row(pool.timetable.nextName()));
+      pool.release(row);
+      onDue.accept(row);
+    }
+    scanIfNeeded(pool);
+    scheduleRelease(pool);
+  }
+
+  private PoolView.Outcome page(Pool pool, List<String> found) {
+    return pools.contains(pool) && pool.totals() != null
+        ? pool.details(found, node.streams(), leases)
+        : node.role() == NodeRole.MASTER ? tooMany() : new Claim.NotMaster();
+  }
+
+  private boolean needsScan(Pool pool) {
+    return !pool.backlog.isCounted()
+        || needsQueue(pool)
+        || !pool.searches.isEmpty()
+        || pool.timetable.needsScan(wallMillis(pool));
   }
 
   private static boolean needsQueue(Pool pool) {
@@ -239,24 +322,40 @@ final class Pools implements Iterable<Pool> {
       if (needsQueue(pool)) {
         scans.add(pool.queue.beginScan(Set.copyOf(pool.held)));
       }
+      if (pool.timetable.needsScan(loop.currentTimeMillis())) {
+        scans.add(pool.timetable.beginScan(node.streams()::row));
+      }
+      List<Search> searches = List.copyOf(pool.searches);
+      pool.searches.clear();
+      scans.addAll(searches);
       if (!scans.isEmpty()) {
+        Cutoff cutoff = pool.timetable.cutoff();
         scanning = pool;
         StreamTable.Snapshot table = node.streams().snapshot();
-        var results = CompletableFuture.supplyAsync(() -> scan(table, pool, scans), scanner);
-        var _ = results.whenComplete((_, _) -> loop.execute(() -> endScan(pool, results)));
+        var results =
+            CompletableFuture.supplyAsync(() -> scan(table, pool, cutoff, scans), scanner);
+        var _ =
+            results.whenComplete((_, _) -> loop.execute(() -> endScan(pool, results, searches)));
       }
     }
   }
 
-  private static List<Runnable> scan(StreamTable.Snapshot table, Pool pool, List<Scan> scans) {
+  private static List<Runnable> scan(
+      StreamTable.Snapshot table, Pool pool, Cutoff cutoff, List<Scan> scans) {
     table
         .rows(pool.prefix)
-        .filter(pool.backlog::hasWork)
-        .forEach(row -> scans.forEach(scan -> scan.visit(row)));
-    return scans.stream().map(Scan::result).toList();
+        .forEach(
+            row -> {
+              Cutoff.Work work = cutoff.judge(pool.reader, row);
+              if (work != Cutoff.Work.NONE) {
+                scans.forEach(scan -> scan.visit(row, work));
+              }
+            });
+    return scans.stream().filter(scan -> !(scan instanceof Search)).map(Scan::result).toList();
   }
 
-  private void endScan(Pool pool, CompletableFuture<List<Runnable>> results) {
+  private void endScan(
+      Pool pool, CompletableFuture<List<Runnable>> results, List<Search> searches) {
     scanning = null;
     if (pools.contains(pool)) {
       results
@@ -264,8 +363,10 @@ final class Pools implements Iterable<Pool> {
           .forEach(Runnable::run); // a scan reads only memory, so a failure stops the node
       pool.publish();
       show(pool);
+      scheduleRelease(pool);
       onScanned.accept(pool);
     }
+    searches.forEach(search -> search.result().run());
     scanNext();
   }
 

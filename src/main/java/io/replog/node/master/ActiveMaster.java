@@ -353,6 +353,10 @@ public final class ActiveMaster implements Phase, SecondaryReplicator.Listener {
     return streamWrites.write(request, onResult, readers);
   }
 
+  public boolean isBeingDeleted(StreamRow row) {
+    return streamWrites.isBeingDeleted(row);
+  }
+
   public void onOffsetRead(StreamRow row, Offset offset) {
     streamWrites.onOffsetRead(row, offset);
   }

@@ -24,6 +24,7 @@ import io.replog.node.local.StoreSteps;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondarySessions;
+import io.replog.replication.PeerMessage.KeptStatus;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import java.time.Duration;
 import java.util.HashSet;
@@ -32,6 +33,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -66,6 +68,7 @@ public final class MasterContext {
   private long withoutMasterSinceNanos;
   private final Set<String> warned = new HashSet<>();
   private long heartbeatRound;
+  private volatile Predicate<String> isLeased = _ -> false;
 
   public MasterContext(
       NodeConfig config,
@@ -120,6 +123,29 @@ public final class MasterContext {
 
   public ChangedTtls changedTtls() {
     return changedTtls;
+  }
+
+  /** Returns a node of the previous version that takes part, or null if this master knows none. */
+  public @Nullable String oldNode() {
+    return Stream.concat(
+            secondaries().all().stream()
+                .flatMap(session -> session.link().stream())
+                .filter(link -> link.isOld())
+                .map(ClusterView.Link::node),
+            kept.peerStatuses().stream().map(KeptStatus::oldMaster))
+        .filter(Objects::nonNull)
+        .findFirst()
+        .orElse(null);
+  }
+
+  /** Returns whether a worker has a stream. */
+  public boolean isLeased(String name) {
+    return isLeased.test(name);
+  }
+
+  /** Sets what {@link #isLeased} asks. Any thread may call it. */
+  public void setLeased(Predicate<String> names) {
+    isLeased = names;
   }
 
   public void secondaries(SecondarySessions known) {

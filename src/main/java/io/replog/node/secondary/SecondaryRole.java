@@ -101,6 +101,7 @@ public final class SecondaryRole {
   private final MasterLinks peers = new MasterLinks();
   private final Map<IncomingLink, LogFeed> feeds = new LinkedHashMap<>();
   private @Nullable IncomingLink master;
+  private boolean hasReportedOldMaster;
   private ClusterView.@Nullable Active active;
   private long activeEpoch;
   private long round;
@@ -664,8 +665,27 @@ public final class SecondaryRole {
 
   // ---- answers
 
+  /** The active master has no link to a standby, so it learns of an old one from here. */
   private void reportKeptFiles(KeptStatus status) {
-    peers.all().forEach(peer -> send(peer, status));
+    KeptStatus named = status.withOldMaster(peers.oldNode());
+    // a master of 0.12.0 would take the name for that of a still older node
+    peers.all().forEach(peer -> send(peer, isOld(peer) ? status : named));
+  }
+
+  /** Called at every heartbeat. Without compaction, no master asks for the report above. */
+  public void reportOldMaster() {
+    String old = peers.oldNode();
+    KeptStatus status = old == null && !hasReportedOldMaster ? null : kept.reports().unasked();
+    hasReportedOldMaster = old != null;
+    for (IncomingLink peer : peers.all()) {
+      if (status != null && !isOld(peer)) {
+        send(peer, status.withOldMaster(old));
+      }
+    }
+  }
+
+  private static boolean isOld(IncomingLink peer) {
+    return ClusterView.Link.isOld(peer.link().peerVersion());
   }
 
   /** Called at every heartbeat. Standbys get the report too, so a new master has it at once. */

@@ -25,6 +25,9 @@ final class StreamExpiry {
   /** Further streams are left to the next scan, which then begins once these are done. */
   private static final int MAX_WATCHED = 50_000;
 
+  /** How soon the master looks again at a stream whose TTL a lease has held off. */
+  private static final long LEASED_CHECK_MILLIS = 1000;
+
   private static final int MAX_STEPS_PER_TURN = 256;
 
   /** The earliest moment at which a stream can expire, in {@link #uptimeMillis}. */
@@ -90,9 +93,14 @@ final class StreamExpiry {
     if (hasExpiry(row)) {
       mayHaveExpiries = true;
       lastExpiringAnchor = row.anchor();
-      if (add(row)) {
-        schedule();
-      }
+      watch(row);
+    }
+  }
+
+  /** Notes when a stream expires, if that is soon. */
+  void watch(StreamRow row) {
+    if (add(row, millisUntilExpiry(row))) {
+      schedule();
     }
   }
 
@@ -123,7 +131,7 @@ final class StreamExpiry {
     if (hasExpiry(row)) {
       mayHaveExpiries = true;
       if (!watched.containsKey(row.name())) {
-        add(row);
+        add(row, millisUntilExpiry(row));
       }
     }
   }
@@ -132,8 +140,7 @@ final class StreamExpiry {
     return row.settings().ttlSeconds() != null || row.settings().expiresAtMillis() != null;
   }
 
-  private boolean add(StreamRow row) {
-    long left = millisUntilExpiry(row);
+  private boolean add(StreamRow row, long left) {
     if (left > HORIZON_MILLIS) {
       return false;
     }
@@ -154,7 +161,7 @@ final class StreamExpiry {
     long left =
         own.rulesAt(clock.millis()).millisUntilExpiry(row, context.loop().currentTimeMillis());
     Long ttl = row.settings().ttlSeconds();
-    if (ttl == null || row.gone()) {
+    if (ttl == null || left == Long.MAX_VALUE) {
       return left;
     }
     long graced = clock.withGrace(left + uses.millisAfterRecorded(row), ttl, row.anchor());
@@ -192,8 +199,12 @@ final class StreamExpiry {
     if (row == null) {
       return;
     }
-    if (millisUntilExpiry(row) > 0) {
-      add(row);
+    long left = millisUntilExpiry(row);
+    if (left > 0) {
+      add(row, left);
+    } else if (row.settings().ttlSeconds() != null && context.isLeased(name)) {
+      uses.renew(name);
+      add(row, LEASED_CHECK_MILLIS);
     } else {
       uses.forget(name);
       own.append(own.rulesAt(0).delete(row).frame(), _ -> {});

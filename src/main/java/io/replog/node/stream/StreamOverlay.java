@@ -66,6 +66,13 @@ public final class StreamOverlay {
     return row == null || forks == null ? row : row.withForks(forks);
   }
 
+  /** Returns whether an entry that the table lacks deletes this stream. */
+  boolean hasDeleted(StreamRow row) {
+    Version version = newest(row.name());
+    StreamRow newer = version == null ? row : version.row();
+    return newer == null || newer.gone() || newer.id() != row.id();
+  }
+
   /** Notes that the table counts so many forks too many for a stream. */
   void recount(String name, long surplus) {
     StreamRow row = localLog.streams().row(name);

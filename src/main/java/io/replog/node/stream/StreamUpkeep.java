@@ -122,6 +122,14 @@ final class StreamUpkeep {
     }
   }
 
+  /** Called when a change of a position has got its sequence, after which a TTL may count again. */
+  void onPositionChanged(String name) {
+    StreamRow row = overlay.row(name);
+    if (row != null) {
+      expiry.watch(row);
+    }
+  }
+
   /** Forgets a stream whose deletion is committed, unless a new one has its name. */
   void onDeleted(String name) {
     StreamRow row = overlay.row(name);

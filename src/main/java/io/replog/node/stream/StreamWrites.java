@@ -1,9 +1,12 @@
 package io.replog.node.stream;
 
+import static java.util.Objects.requireNonNull;
+
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.Refusal;
 import io.replog.core.WriteConcern;
+import io.replog.core.stream.JobState.Hold;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.OffsetCheck;
 import io.replog.core.stream.StreamEntry;
@@ -199,6 +202,10 @@ public final class StreamWrites {
     }
   }
 
+  public boolean isBeingDeleted(StreamRow row) {
+    return overlay.hasDeleted(row);
+  }
+
   public void onOffsetRead(StreamRow row, Offset offset) {
     checks.remember(row, offset);
   }
@@ -212,6 +219,7 @@ public final class StreamWrites {
           case StreamRequest.Delete _ -> null;
           case StreamRequest.Append _,
               StreamRequest.StoreReader _,
+              StreamRequest.StoreJob _,
               StreamRequest.Cut _,
               SetLifetime _ ->
               name;
@@ -352,6 +360,15 @@ public final class StreamWrites {
       boolean isMostlyProducers = table.producerBytes() > table.memoryBytes() / 2;
       return answerNow(new StreamOutcome.TableFull(limit, isMostlyProducers), onResult);
     }
+    String old = beginsWait(request, write) ? context.oldNode() : null;
+    if (old != null) {
+      String why = old + " runs version 0.12.0, which would forget the wait; finish the upgrade";
+      return answerNow(new StreamOutcome.Conflict(why), onResult);
+    }
+    boolean mayEndWork =
+        isOfPosition(request)
+            && hasTtl(write.frame().rows().get(request.name()))
+            && requireNonNull(overlay.row(request.name())).isInWork();
     StreamOutcome success = write.outcome(); // the callback must not keep the frame in memory
     upkeep.uses().claimRoom();
     boolean creates = request.creation() != null && overlay.row(request.name()) == null;
@@ -366,8 +383,27 @@ public final class StreamWrites {
       upkeep.onCreated(request.name());
     } else if (hasSequence && request.action() instanceof SetLifetime) {
       upkeep.onLifetimeChanged(request.name());
+    } else if (hasSequence && mayEndWork) {
+      upkeep.onPositionChanged(request.name());
     }
     return handle;
+  }
+
+  private static boolean beginsWait(StreamRequest request, StreamRules.Write write) {
+    if (!(request.action() instanceof StreamRequest.StoreJob job)) {
+      return false;
+    }
+    Hold hold = requireNonNull(write.frame().rows().get(request.name())).job(job.reader()).hold();
+    return hold == Hold.DEFERRED || hold == Hold.PARKED;
+  }
+
+  private static boolean isOfPosition(StreamRequest request) {
+    return request.action() instanceof StreamRequest.StoreReader
+        || request.action() instanceof StreamRequest.StoreJob;
+  }
+
+  private static boolean hasTtl(@Nullable StreamRow row) {
+    return row != null && row.settings().ttlSeconds() != null;
   }
 
   /**
@@ -387,7 +423,7 @@ public final class StreamWrites {
       return refusal;
     }
     return request.action() instanceof StreamRequest.Cut
-            || (request.action() instanceof StreamRequest.StoreReader && tableBytes == 0)
+            || (isOfPosition(request) && tableBytes == 0)
             || (request.action() instanceof SetLifetime lifetime && lifetime.ttlSeconds() == null)
         ? headroom.refusalWithinShare(frameBytes)
         : headroom.refusalOfStream(frameBytes, tableBytes);

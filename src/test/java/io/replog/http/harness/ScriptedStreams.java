@@ -201,13 +201,19 @@ public final class ScriptedStreams implements StreamApi {
       Executor via,
       Runnable onTaken,
       ReadExecutor readers) {
-    if (!storesPositions || !(request.action() instanceof StreamRequest.StoreReader position)) {
-      throw new AssertionError("a read has written " + request);
-    }
-    var stored = new StreamRow.Reader(position.reader(), position.offset());
-    apply(
-        frame ->
-            frame.update(rows.get(request.name()), new RowChange(false, null, null, 0, stored)));
+    StreamRow row = rows.get(request.name());
+    StreamRow.Reader stored =
+        switch (request.action()) {
+          case StreamRequest.StoreReader position when storesPositions ->
+              new StreamRow.Reader(position.reader(), position.offset());
+          case StreamRequest.StoreJob job ->
+              new StreamRow.Reader(
+                  job.reader(),
+                  row.position(job.reader()),
+                  job.change().apply(row.job(job.reader())));
+          default -> throw new AssertionError("a read has written " + request);
+        };
+    apply(frame -> frame.update(row, new RowChange(false, null, null, 0, stored)));
     via.execute(() -> onResult.accept(new StreamOutcome.ReaderStored()));
     return () -> {};
   }

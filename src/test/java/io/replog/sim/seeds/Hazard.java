@@ -53,6 +53,8 @@ public enum Hazard {
   KEYED_IMPORTS,
   /** The clients of {@link #STREAMS} send many writes in one request. */
   SHARED_WRITES,
+  /** Workers fail, defer and park jobs, some of which have a TTL. */
+  JOBS,
   /** Outages and pauses that are longer than a TTL, in a {@link MishapRun}. */
   OUTAGES,
   /** Small disks of unequal sizes that streams fill, in a {@link MishapRun}. */

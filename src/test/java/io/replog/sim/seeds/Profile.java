@@ -170,6 +170,10 @@ public record Profile(
           Set.of(FAULTS, Hazard.FAILING_DISKS, STOPS, Hazard.STREAMS, Hazard.SHARED_WRITES),
           LENGTH);
 
+  /** Has the jobs of the {@link Swarm} without compaction, so its runs are far shorter. */
+  static final Profile JOBS =
+      new Profile("jobs", 3, 3, Set.of(FAULTS, STOPS, Hazard.JOBS), Duration.ofSeconds(40));
+
   /** Has the lifetimes of the {@link Swarm} without compaction, so its runs are far shorter. */
   static final Profile LIFETIMES =
       new Profile(
@@ -212,7 +216,7 @@ public record Profile(
 
   private static Stream<Profile> known() {
     return Stream.of(
-            List.of(Swarm.PROFILE, LIFETIMES, WATCHES, IMPORTS, SHARED),
+            List.of(Swarm.PROFILE, LIFETIMES, WATCHES, IMPORTS, SHARED, JOBS),
             ALL,
             WITH_COMPACTION,
             WITH_ABSENCES,

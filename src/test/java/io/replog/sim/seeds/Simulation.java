@@ -26,6 +26,7 @@ import io.replog.sim.retention.IdleRun;
 import io.replog.sim.retention.WeeksRun;
 import io.replog.sim.security.ByzantineRun;
 import io.replog.sim.storage.OldDamage;
+import io.replog.sim.streams.JobClients;
 import io.replog.sim.streams.KeyFlood;
 import io.replog.sim.streams.LifetimeClients;
 import io.replog.sim.streams.StreamClients;
@@ -100,6 +101,7 @@ public final class Simulation {
   private final @Nullable LifetimeClients lifetimes;
   private final @Nullable WatchClients watchers;
   private final @Nullable KeyedImports imports;
+  private final @Nullable JobClients jobs;
   private final int clientCount;
   private final boolean steady;
   private long eventLimit;
@@ -228,6 +230,10 @@ public final class Simulation {
             ? new KeyedImports(
                 clock, cluster, invariants, history, streams.counts(), random.split())
             : null;
+    this.jobs =
+        profile.has(Hazard.JOBS)
+            ? new JobClients(clock, cluster, invariants.log(), random.split(), streams.counts())
+            : null;
     trace.note("seed " + seed + " " + profile + " " + shape);
   }
 
@@ -277,6 +283,9 @@ public final class Simulation {
       }
       if (lifetimes != null) {
         lifetimes.afterTurn(node);
+      }
+      if (jobs != null) {
+        jobs.afterTurn();
       }
       nemesis.afterTurn(node);
       lookForTakeover(node);
@@ -412,6 +421,9 @@ public final class Simulation {
     if (imports != null) {
       imports.start(profile.length());
     }
+    if (jobs != null) {
+      jobs.start(profile.length());
+    }
     until(profile.length().toNanos());
     nemesis.heal();
     if (swarm != null) {
@@ -445,6 +457,9 @@ public final class Simulation {
     if (profile.has(Hazard.OLD_DAMAGE)
         && !clock.until(AFTERMATH, () -> OldDamage.isRepaired(cluster))) {
       throw new Violation("7", "damage stays in a log that nobody reads");
+    }
+    if (jobs != null) {
+      jobs.finish();
     }
     if (lifetimes != null) {
       lifetimes.finish(); // before the outage, after which a new master scans for expiries anyway

@@ -15,6 +15,7 @@ import static io.replog.sim.seeds.Hazard.FAILING_STEPS;
 import static io.replog.sim.seeds.Hazard.FAULTS;
 import static io.replog.sim.seeds.Hazard.FORKS;
 import static io.replog.sim.seeds.Hazard.INJECTED_FAULTS;
+import static io.replog.sim.seeds.Hazard.JOBS;
 import static io.replog.sim.seeds.Hazard.KEYED_IMPORTS;
 import static io.replog.sim.seeds.Hazard.LAGGING_FILES;
 import static io.replog.sim.seeds.Hazard.LASTING_FAULTS;
@@ -63,7 +64,7 @@ public final class Swarm {
    * this list changes only the runs that draw it.
    */
   private static final List<Hazard> LAST_FEATURES =
-      List.of(LIFETIMES, WATCHES, KEYED_IMPORTS, SHARED_WRITES);
+      List.of(LIFETIMES, WATCHES, KEYED_IMPORTS, SHARED_WRITES, JOBS);
 
   static final List<Hazard> FEATURES =
       Stream.concat(FIRST_FEATURES.stream(), LAST_FEATURES.stream()).toList();

@@ -17,6 +17,7 @@ import io.replog.sim.harness.SimNode;
 import io.replog.sim.harness.Trace;
 import io.replog.sim.harness.Violation;
 import io.replog.sim.replication.Invariants;
+import io.replog.sim.streams.JobInvariants;
 import io.replog.sim.streams.LifetimeInvariants;
 import io.replog.sim.streams.StreamText;
 import java.util.EnumSet;
@@ -195,7 +196,8 @@ final class SwarmFeatures {
   }
 
   private void noteFeatures(StreamText text) {
-    if (text.name().startsWith(LifetimeInvariants.PREFIX)) {
+    if (text.name().startsWith(LifetimeInvariants.PREFIX)
+        || text.name().startsWith(JobInvariants.PREFIX)) {
       return;
     }
     Plain stream = model.at(text.entry().sequence()).get(text.name());

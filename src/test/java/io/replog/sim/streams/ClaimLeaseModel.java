@@ -1,5 +1,6 @@
 package io.replog.sim.streams;
 
+import io.replog.core.stream.JobState;
 import io.replog.core.stream.StreamRow;
 import io.replog.node.api.Node;
 import io.replog.node.claim.LeaseAction;
@@ -10,10 +11,15 @@ import io.replog.sim.streams.ClaimInvariants.Reading;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.stream.Stream;
 
-/** Derives the leases of each master from its answers alone, and checks each further answer. */
+/**
+ * Derives the leases of each master from its answers and from the failures in its table, and checks
+ * each further answer.
+ */
 final class ClaimLeaseModel {
   /** A page that a worker has got. */
   record Job(Reading key, long from, long to, String id, Duration length, int attempt) {
@@ -24,6 +30,8 @@ final class ClaimLeaseModel {
 
   private record Place(Node master, long epoch, Reading key) {}
 
+  private record Position(Reading key, long from) {}
+
   private record Begun(Place place, String id) {}
 
   /** The newest lease of a place, at the current position. */
@@ -32,26 +40,31 @@ final class ClaimLeaseModel {
     int failures;
     boolean isRunning;
     boolean isRenewed;
-    boolean isReportedAsFailed;
     boolean hasFailedAlone;
 
-    /** The earliest end of the lease, or of the pause after it. */
+    /** The earliest end of the lease. */
     long untilNanos;
   }
 
   private final Map<Place, Newest> newest = new HashMap<>();
+  private final Map<String, Job> byLease = new HashMap<>();
+
+  /** The positions whose last stored failure had only one append. */
+  private final Set<Position> failedAlone = new HashSet<>();
+
   private final Set<Begun> begun = new HashSet<>();
 
   void leased(SimNode master, Job job) {
+    byLease.put(String.join("-", List.of(job.id().split("-", 3)).subList(0, 2)), job);
     Newest last = newest.get(place(master, job));
     if (last != null && now(master) < last.untilNanos) {
       throw new Violation(
           last.isRunning && last.isRenewed ? "C7" : "C3",
-          "%s leases %s during the lease or the pause of %s".formatted(master.id(), job, last.job));
+          "%s leases %s during the lease of %s".formatted(master.id(), job, last.job));
     }
-    if (last != null && (last.isRunning || last.isReportedAsFailed) && !job.isSingle()) {
-      throw new Violation(
-          "C9", "%s leases %s after the failure of %s".formatted(master.id(), job, last.job));
+    if (((last != null && last.isRunning) || stored(master, job.key()).attempts() > 0)
+        && !job.isSingle()) {
+      throw new Violation("C9", "%s leases %s after a failure".formatted(master.id(), job));
     }
     int failures = begin(master, job).failures;
     if (job.attempt() != failures + 1) {
@@ -82,13 +95,26 @@ final class ClaimLeaseModel {
     lease.isRenewed = true;
     lease.isRunning = action instanceof LeaseAction.Renew;
     lease.untilNanos = now(master) + (lease.isRunning ? job.length().toNanos() : 0);
-    if (action instanceof LeaseAction.Fail(_, _, Duration pause)) {
-      lease.isReportedAsFailed = true;
-      lease.hasFailedAlone = job.isSingle();
-      Duration doubled = Duration.ofSeconds(Math.min(300, 1L << lease.failures++));
-      lease.untilNanos += (pause == null ? doubled : pause).toNanos();
-    }
     return isAdopted;
+  }
+
+  /** A node's table has got a further failed attempt. */
+  void failed(SimNode master, Reading key, JobState state) {
+    Job job = byLease.get("%x-%x".formatted(state.leaseEpoch(), state.leaseSerial()));
+    if (job == null || job.isSingle()) { // a worker may have withdrawn its claim too late
+      failedAlone.add(new Position(key, row(master, key).position(key.reader()).n()));
+    }
+    Place place = new Place(master.node(), master.activeEpoch(), key);
+    Newest lease = newest.remove(place);
+    if (job == null || (lease != null && lease.isRunning && lease.job.equals(job))) {
+      return;
+    } else if (begun.contains(new Begun(place, job.id()))) {
+      throw new Violation("C8", "%s counts a failure of the ended %s".formatted(master.id(), job));
+    } else if (lease != null && now(master) < lease.untilNanos) {
+      throw new Violation(
+          "C7", "%s adopts %s in place of %s".formatted(master.id(), job, lease.job));
+    }
+    begun.add(new Begun(place, job.id()));
   }
 
   void rejected(SimNode master, Job job) {
@@ -101,20 +127,13 @@ final class ClaimLeaseModel {
     }
   }
 
-  void retried(SimNode master, String reader, String name) {
-    Reading key = new Reading(reader, name, master.node().streams().row(name).id());
-    Newest lease = newest.get(new Place(master.node(), master.activeEpoch(), key));
-    if (lease != null && !lease.isRunning) {
-      lease.untilNanos = now(master);
-    }
-  }
-
   /** Returns false unless a page with only the next append has failed, or may have run out. */
   boolean mayHaveFailedAlone(SimNode master, Reading key) {
     Newest lease = newest.get(new Place(master.node(), master.activeEpoch(), key));
-    return lease != null
-        && (lease.hasFailedAlone
-            || (lease.isRunning && now(master) >= lease.untilNanos && lease.job.isSingle()));
+    return failedAlone.contains(new Position(key, row(master, key).position(key.reader()).n()))
+        || (lease != null
+            && (lease.hasFailedAlone
+                || (lease.isRunning && now(master) >= lease.untilNanos && lease.job.isSingle())));
   }
 
   /** The position has changed in a node's table, or the stream is deleted. */
@@ -124,13 +143,22 @@ final class ClaimLeaseModel {
 
   /** Checks a pool over all streams, once its workers have left and their leases have ended. */
   void checkQuiet(SimNode master, PoolView.Totals pool) {
-    long failing =
+    Stream<String> inMemory =
         newest.entrySet().stream()
             .filter(one -> one.getKey().equals(place(master, one.getValue().job)))
             .map(Map.Entry::getValue)
             .filter(lease -> lease.job.key().reader().equals(pool.reader()))
             .filter(lease -> lease.isRunning || lease.failures > 0)
-            .count();
+            .map(lease -> lease.job.key().name());
+    Stream<String> stored =
+        master
+            .node()
+            .streams()
+            .snapshot()
+            .rows()
+            .filter(row -> row.job(pool.reader()).attempts() > 0)
+            .map(StreamRow::name);
+    long failing = Stream.concat(inMemory, stored).distinct().count();
     if (pool.failing() != failing || pool.running() != 0 || pool.idleWorkers() != 0) {
       throw new Violation(
           "C10", "all is quiet and %d streams fail, but the view is %s".formatted(failing, pool));
@@ -140,6 +168,7 @@ final class ClaimLeaseModel {
   /** An earlier lease that no worker has ended has expired, which is a failure. */
   private Newest begin(SimNode master, Job job) {
     Newest lease = newest.computeIfAbsent(place(master, job), _ -> new Newest());
+    lease.failures = Math.max(lease.failures, stored(master, job.key()).attempts());
     if (lease.isRunning) {
       lease.failures++;
       lease.hasFailedAlone = lease.job.isSingle();
@@ -147,10 +176,17 @@ final class ClaimLeaseModel {
     lease.job = job;
     lease.isRunning = true;
     lease.isRenewed = false;
-    lease.isReportedAsFailed = false;
     lease.untilNanos = now(master) + job.length().toNanos();
     begun.add(new Begun(place(master, job), job.id()));
     return lease;
+  }
+
+  private static StreamRow row(SimNode master, Reading key) {
+    return master.node().streams().row(key.name());
+  }
+
+  private static JobState stored(SimNode master, Reading key) {
+    return row(master, key).job(key.reader());
   }
 
   private static Place place(SimNode master, Job job) {

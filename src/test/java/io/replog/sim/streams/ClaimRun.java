@@ -81,8 +81,8 @@ public final class ClaimRun {
   public @Nullable Violation run() {
     try {
       scenario.start();
-      List.of("o/0/poison", "o/0/unreadable", RESET, "other").forEach(name -> create(name, null));
-      IntStream.range(0, BUSY_STREAMS).forEach(i -> create("o/busy" + i, null));
+      List.of("o/0/poison", "o/0/unreadable", RESET, "other").forEach(this::create);
+      IntStream.range(0, BUSY_STREAMS).forEach(i -> create("o/busy" + i));
       produce();
       operate();
       for (String reader : READERS) {
@@ -94,8 +94,10 @@ public final class ClaimRun {
         disturb();
       }
       checkProgress();
-      checkThatClaimsWriteNothing();
       checkQuietPools();
+      if (limits.equals(ClaimLimits.DEFAULT)) { // the tiny limits have no room for a further pool
+        checkThatClaimsWriteNothing();
+      }
       return null;
     } catch (Violation found) {
       return found;
@@ -146,18 +148,26 @@ public final class ClaimRun {
   }
 
   private void checkThatClaimsWriteNothing() {
-    isFinishing = false;
-    create("o/ttl", 8L);
+    create("quiet/a");
     scenario.pass(Duration.ofSeconds(1));
-    Node master = scenario.active().node();
-    long before = master.log().lastSequence();
-    if (!scenario.becomes(Duration.ofSeconds(20), () -> master.streams().row("o/ttl") == null)
-        || master.log().lastSequence() != before + 1) {
-      throw new Violation("C6", "the log has other entries than one expiry after " + before);
+    SimNode master = scenario.active();
+    long before = master.node().log().lastSequence();
+    Claim claim = new Claim("mailer", "quiet/", Duration.ofSeconds(9), 1, 1, new Page(master));
+    Claim.Outcome outcome = scenario.answer(done -> claims(master).claim(claim, done));
+    String id = ((Claim.Leased) outcome).grants().getFirst().lease();
+    for (LeaseAction action : List.of(new LeaseAction.Renew(id), new LeaseAction.Release(id))) {
+      scenario.<LeaseAction.Outcome>answer(
+          done -> claims(master).act("mailer", "quiet/a", action, done));
+    }
+    scenario.pass(Duration.ofSeconds(10));
+    if (master.node().log().lastSequence() != before) {
+      throw new Violation("C6", "a lease that was released has written after " + before);
     }
   }
 
   private void checkQuietPools() {
+    isFinishing = false;
+    scenario.pass(Duration.ofSeconds(3));
     isClaiming = false;
     scenario.pass(Duration.ofSeconds(9));
     SimNode master = scenario.active();
@@ -202,12 +212,8 @@ public final class ClaimRun {
       act(
           reader,
           name,
-          new LeaseAction.Retry(stream.from()),
-          (master, outcome) -> {
-            if (outcome instanceof LeaseAction.Done) {
-              leases.retried(master, reader, name);
-            }
-          });
+          new LeaseAction.Retry(stream.from(), false),
+          (_, outcome) -> met.add("retry " + outcome.getClass().getSimpleName()));
     } else if (random.nextInt(4) == 0 && ORDINARY.contains(name)) {
       for (int i = 0; i < 2; i++) {
         later(50, () -> skip(reader, name, stream.from()));
@@ -220,11 +226,11 @@ public final class ClaimRun {
     boolean isForced = from.n() % 2 == 1;
     AtomicBoolean mayBeGood = new AtomicBoolean();
     Claim.Pages pages =
-        (row, position, isSingle) -> {
+        (row, position, width) -> {
           Reading key = new Reading(reader, name, row.id());
           checks.handled(key, from, from.n() + 1);
           mayBeGood.set(!leases.mayHaveFailedAlone(master, key));
-          return new Page(master).read(row, position, isSingle);
+          return new Page(master).read(row, position, width);
         };
     if (master.up()) {
       var skip = new LeaseAction.Skip(from, isForced, pages, null, task -> later(5, task));
@@ -248,17 +254,16 @@ public final class ClaimRun {
       String name = ORDINARY.get(random.nextInt(ORDINARY.size()));
       switch (random.nextInt(10)) {
         case 0 -> write(new StreamWrite.Delete(name).request(null), _ -> {});
-        case 1, 2, 3 -> create(name, null);
+        case 1, 2, 3 -> create(name);
         default -> append(name);
       }
       later(200, this::produce);
     }
   }
 
-  private void create(String name, @Nullable Long ttlSeconds) {
+  private void create(String name) {
     write(
-        new StreamWrite.Create(name, false, "x", false, ttlSeconds, null, false).request(null),
-        _ -> {});
+        new StreamWrite.Create(name, false, "x", false, null, null, false).request(null), _ -> {});
   }
 
   private void append(String name) {
@@ -296,9 +301,10 @@ public final class ClaimRun {
             prefix,
             Duration.ofMillis(1000 + random.nextInt(500)),
             maxPages,
-            (row, from, isSingle) -> {
+            0,
+            (row, from, width) -> {
               pages.put(row.name(), new Page(master));
-              return pages.get(row.name()).read(row, from, isSingle);
+              return pages.get(row.name()).read(row, from, width);
             });
     Map<Reading, Long> before = checks.acknowledged();
     Consumer<Claim.Outcome> onOutcome =
@@ -379,12 +385,14 @@ public final class ClaimRun {
         job.key().name(),
         action,
         (master, outcome) -> {
-          if (outcome instanceof LeaseAction.Done) {
+          if (outcome instanceof LeaseAction.Done && action instanceof LeaseAction.Fail) {
+            met.add("Fail"); // the model learns of a failure from the table
+          } else if (outcome instanceof LeaseAction.Done) {
             met.add(
                 leases.accepted(master, job, action)
                     ? "adoption"
                     : action.getClass().getSimpleName());
-          } else if (outcome instanceof LeaseAction.Rejected) {
+          } else if (outcome instanceof LeaseAction.Rejected(StreamOutcome.Conflict _)) {
             leases.rejected(master, job);
             onRejected.run();
           }
@@ -434,7 +442,7 @@ public final class ClaimRun {
     return claimsOfProcess.computeIfAbsent(
         master.node(),
         node -> {
-          node.streams().onChange(new Positions(node));
+          node.streams().onChange(new Positions(master));
           return new Claims(
               node, master.loop(), master.reads().index(), scan -> later(50, scan), limits);
         });
@@ -456,8 +464,11 @@ public final class ClaimRun {
   private final class Positions implements StreamApi.Listener {
     private final Node node;
 
-    Positions(Node node) {
-      this.node = node;
+    private final SimNode master;
+
+    Positions(SimNode master) {
+      this.master = master;
+      this.node = master.node();
     }
 
     @Override
@@ -471,6 +482,8 @@ public final class ClaimRun {
         if (to != from) {
           checks.moved(key, from, to);
           leases.moved(node, key);
+        } else if (after.job(reader).attempts() > before.job(reader).attempts()) {
+          leases.failed(master, key, after.job(reader));
         }
       }
     }
@@ -493,10 +506,10 @@ public final class ClaimRun {
 
     @Override
     public CompletableFuture<Claim.Extent> read(
-        StreamRow claimed, Offset position, boolean isSingle) {
+        StreamRow claimed, Offset position, Claim.Width width) {
       row = claimed;
       from = position;
-      next = isSingle ? afterNextAppend() : claimed.end();
+      next = width == Claim.Width.ONE ? afterNextAppend() : claimed.end();
       Claim.Extent extent = new Claim.Extent(next, false);
       return CompletableFuture.supplyAsync(
           () -> {

@@ -48,7 +48,7 @@ class ClaimsTest {
     }
     assertThat(met)
         .contains("Leased", "NoWork", "Unreadable", "NotMaster", "Unconfirmed", "attempt 5")
-        .contains("ReaderStored", "WrongOffset", "master-0", "master-1", "o/ttl")
+        .contains("ReaderStored", "WrongOffset", "master-0", "master-1")
         .contains("Renew", "Release", "Fail", "adoption", "death", "Skipped", "Rejected")
         .contains("refused Renew", "refused Release", "refused Fail", "RUNNING", "FAILING");
   }
@@ -127,7 +127,7 @@ class ClaimsTest {
     create("o/a");
     List<Long> pauses = new ArrayList<>();
     for (int i = 0; i < 11; i++) {
-      act("o/a", new LeaseAction.Retry(Offset.BEGINNING));
+      act("o/a", new LeaseAction.Retry(Offset.BEGINNING, false));
       claim("1", "o/");
       act("o/a", new LeaseAction.Fail(lease, "no item", null));
       pauses.add(Math.ceilDiv(view("o/").behind().getFirst().retryInMillis(), 1000));
@@ -149,16 +149,16 @@ class ClaimsTest {
     }
     List<Long> sizes = new ArrayList<>();
     Claim.Pages pages =
-        (row, from, isSingle) -> {
-          Offset next = isSingle ? ends.get((int) from.n()) : row.end();
+        (row, from, width) -> {
+          Offset next = width == Claim.Width.ONE ? ends.get((int) from.n()) : row.end();
           return completedFuture(new Claim.Extent(next, false));
         };
     Claim.Pages ofWorker =
-        (row, from, isSingle) ->
+        (row, from, width) ->
             pages
-                .read(row, from, isSingle)
+                .read(row, from, width)
                 .whenComplete((page, _) -> sizes.add(page.next().n() - from.n()));
-    Claim claim = new Claim("reader", "o/", Duration.ofSeconds(1), 1, ofWorker);
+    Claim claim = new Claim("reader", "o/", Duration.ofSeconds(1), 1, 0, ofWorker);
 
     var _ = claims.claim(claim, _ -> {});
     scenario.pass(Duration.ofSeconds(2));
@@ -246,7 +246,8 @@ class ClaimsTest {
 
     Claim.Outcome outcome =
         scenario.answer(
-            done -> claims.claim(new Claim("reader", "o/", Duration.ofHours(1), 4, pages), done));
+            done ->
+                claims.claim(new Claim("reader", "o/", Duration.ofHours(1), 4, 0, pages), done));
 
     assertThat(((Claim.Leased) outcome).grants())
         .extracting(Claim.Grant::name)
@@ -263,7 +264,7 @@ class ClaimsTest {
     write(new StreamWrite.Append("o/a", false, "y", false, null, null, null));
     Claim.Pages pages = (_, _, _) -> completedFuture(new Claim.Extent(first, false));
     scenario.<Claim.Outcome>answer(
-        done -> claims.claim(new Claim("reader", "o/", Duration.ofHours(1), 1, pages), done));
+        done -> claims.claim(new Claim("reader", "o/", Duration.ofHours(1), 1, 0, pages), done));
 
     var finish = new StreamRequest.StoreReader("reader", first, Offset.BEGINNING);
     StreamOutcome outcome =
@@ -329,7 +330,7 @@ class ClaimsTest {
         };
     Claims.Ticket ticket =
         claims.claim(
-            new Claim("reader", prefix, Duration.ofHours(1), 1, pages),
+            new Claim("reader", prefix, Duration.ofHours(1), 1, 0, pages),
             outcome -> {
               answers.add(
                   worker + " " + (outcome instanceof Claim.Leased ? stream.get() : outcome));

@@ -1,4 +1,4 @@
-package io.replog.http.stream;
+package io.replog.http.claim;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -9,6 +9,7 @@ import io.replog.http.forward.StandbyFilter;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
 import io.replog.http.read.Doubts;
+import io.replog.http.stream.ReadProblems;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.Node;
 import io.replog.node.claim.Claim;

@@ -1,4 +1,4 @@
-package io.replog.http.stream;
+package io.replog.http.claim;
 
 import static java.util.Objects.requireNonNull;
 
@@ -12,11 +12,13 @@ import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.append.StreamResponses;
+import io.replog.http.problem.Problem;
 import io.replog.http.request.QueryParameters;
 import io.replog.http.request.RequestBody;
 import io.replog.http.request.StreamPath;
 import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.stream.StreamReads;
 import io.replog.node.claim.Claim;
 import io.replog.node.claim.Claims;
 import io.replog.node.claim.LeaseAction;
@@ -25,7 +27,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
 
-/** Serves {@code POST /v1/leases/READER/NAME}: renew, release, fail, retry and skip. */
+/** Serves {@code POST /v1/leases/READER/NAME}: the actions of workers and operators. */
 @Controller
 final class LeaseController {
   private final StreamReads reads;
@@ -77,6 +79,8 @@ final class LeaseController {
       case LeaseAction.Done() -> HttpResponse.noContent();
       case LeaseAction.Skipped(Offset next) ->
           page.response(page.problem() == null ? Map.of() : Map.of("next", next.toString()));
+      case LeaseAction.WaitRefused(String why) ->
+          new Problem(Problem.Kind.WAIT_REFUSED, why).response();
       case LeaseAction.Damaged() -> requireNonNull(page.problem()).response();
       case LeaseAction.Rejected(StreamOutcome why) -> StreamResponses.of(name, why, false, true);
       case Claim.Refusal refusal -> ClaimRouting.response(refusal);

@@ -1,9 +1,10 @@
-package io.replog.http.stream;
+package io.replog.http.claim;
 
 import io.micronaut.http.HttpResponse;
 import io.replog.http.read.ListResponses;
 import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.stream.StreamReads;
 import io.replog.node.claim.Claim;
 import io.replog.node.claim.Claims;
 import java.time.Duration;
@@ -31,7 +32,12 @@ final class ClaimRead {
     Claims.Ticket ticket =
         claims.claim(
             new Claim(
-                query.reader(), query.prefix(), query.lease(), Math.max(1, query.pages()), page),
+                query.reader(),
+                query.prefix(),
+                query.lease(),
+                Math.max(1, query.pages()),
+                query.maxAttempts(),
+                page),
             outcome -> client.execute(() -> finish(outcome)));
     pending.closeWhenDone(ticket);
     pending.closeWhenDone(client.after(query.maxWait(), ticket::endWait));
@@ -56,15 +62,15 @@ final class ClaimRead {
   private HttpResponse<?> response(Claim.Outcome outcome) {
     return switch (outcome) {
       case Claim.Leased(List<Claim.Grant> grants, _) when query.pages() > 0 ->
-          page.response(grants, this::members);
+          page.response(grants, ClaimRead::members);
       case Claim.Leased(List<Claim.Grant> grants, _) -> page.response(members(grants.getFirst()));
       case Claim.NoWork() -> ListResponses.uncached(HttpResponse.noContent());
       case Claim.Refusal refusal -> ClaimRouting.response(refusal);
     };
   }
 
-  private Map<String, ?> members(Claim.Grant grant) {
+  private static Map<String, ?> members(Claim.Grant grant) {
     return Map.of(
-        "attempt", grant.attempt(), "lease", grant.lease(), "leaseMs", query.lease().toMillis());
+        "attempt", grant.attempt(), "lease", grant.lease(), "leaseMs", grant.length().toMillis());
   }
 }

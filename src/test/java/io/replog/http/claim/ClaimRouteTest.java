@@ -1,4 +1,4 @@
-package io.replog.http.stream;
+package io.replog.http.claim;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -81,7 +81,7 @@ class ClaimRouteTest {
     assertThat(claim(api, ORDERS).join().json())
         .containsEntry("from", first)
         .containsEntry("attempt", 2);
-    assertThat(streams.renewed).isEmpty();
+    assertThat(streams.renewed).as("a claim is a use").containsOnly("orders/7");
 
     streams.create("orders/8", "text/plain");
     streams.append("orders/8", "x".repeat(300_000));

@@ -1,4 +1,4 @@
-package io.replog.http.stream;
+package io.replog.http.claim;
 
 import io.micronaut.http.HttpRequest;
 import io.micronaut.http.HttpResponse;
@@ -11,6 +11,7 @@ import io.replog.http.problem.ProblemException;
 import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.Permits;
+import io.replog.http.stream.StreamReads;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.claim.Claims;
 import java.util.concurrent.CompletableFuture;

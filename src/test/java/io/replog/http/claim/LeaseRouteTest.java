@@ -1,4 +1,4 @@
-package io.replog.http.stream;
+package io.replog.http.claim;
 
 import static java.util.Map.entry;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -98,6 +98,48 @@ class LeaseRouteTest {
   }
 
   @Test
+  void aDeferredJobIsNoBacklogAndReturnsWithItsNewsWhateverTheLimit() {
+    streams.append("orders/7", "\"placed\"");
+    Answer page = claim();
+    String wait = ",\"until\":\"2999-01-01T01:00:00+01:00\",\"wakeOnAppend\":true";
+    assertThat(act("defer", page, wait).status()).isEqualTo(204);
+    assertThat(act("defer", page, wait).status()).as("a repetition").isEqualTo(204);
+
+    assertThat(claim().status()).isEqualTo(204);
+    assertThat(api.get(POOL).json())
+        .contains(entry("streams", 0), entry("appends", 0), entry("deferred", 1));
+    Answer deferred = api.get(POOL + "&state=deferred");
+    assertThat(deferred.body()).contains("orders/7", "\"state\":\"deferred\"", "retryInMs");
+    ApiDocument.of(api).assertDeclared("GET", "/v1/pools/{reader}", deferred);
+
+    streams.append("orders/7", "\"paid\"");
+    assertThat(api.post("/v1/claims/shipper?prefix=orders/&wait=0&limit=1", "").json())
+        .contains(entry("messages", List.of("placed", "paid")), entry("attempt", 1));
+  }
+
+  @Test
+  void theMasterParksAJobAfterItsLastAttemptAndThePoolListsParkedJobsInPages() {
+    for (int i = 100; i < 201; i++) {
+      streams.create("orders/" + i, "application/json");
+      streams.append("orders/" + i, "1");
+      Answer page = api.post("/v1/claims/shipper?prefix=orders/&wait=0&maxAttempts=1", "");
+      api.post("/v1/leases/shipper/orders/" + i, body("fail", page, ",\"error\":\"no item\""));
+    }
+
+    assertThat(api.get(POOL).json())
+        .contains(entry("streams", 0), entry("failing", 0), entry("parked", 101));
+    Answer parked = api.get(POOL + "&state=parked");
+    assertThat(parked.json()).containsEntry("next", "orders/199");
+    ApiDocument.of(api).assertDeclared("GET", "/v1/pools/{reader}", parked);
+    Map<String, Object> rest = api.get(POOL + "&state=parked&after=orders/199").json();
+    assertThat(rest).doesNotContainKey("next");
+    assertThat(rest.get("behind"))
+        .asInstanceOf(LIST)
+        .singleElement(MAP)
+        .contains(entry("name", "orders/200"), entry("state", "parked"), entry("error", "no item"));
+  }
+
+  @Test
   void aSkipIsRefusedWhileAGoodAppendMayBeNextUnlessItIsForced() {
     String book = streams.append("orders/7", "\"book\"");
     streams.append("orders/7", "\"fatal\"");
@@ -179,7 +221,16 @@ class LeaseRouteTest {
             entry("{'action':['renew']}", "must be a string"),
             entry("{'action':'renew','lease':''}", "of the claimed page"),
             entry("{'action':'renew','lease':'a','pauseMs':1}", "renew takes no"),
-            entry("{'action':'fail','lease':'a','pauseMs':3600001}", "from 0 to 3600000"),
+            entry("{'action':'fail','lease':'a','pauseMs':-1}", "from 0 to "),
+            entry("{'action':'defer','lease':'a'}", "needs either"),
+            entry(
+                "{'action':'defer','lease':'a','delayMs':1,'until':'2030-01-01T00:00:00Z'}",
+                "needs either"),
+            entry("{'action':'defer','lease':'a','until':'2030-01-01T00:00:00'}", "RFC 3339"),
+            entry("{'action':'defer','lease':'a','until':1893456000000}", "must be a string"),
+            entry("{'action':'defer','lease':'a','delayMs':1e99}", "from 0 to "),
+            entry("{'action':'defer','lease':'a','delayMs':1,'error':'e'}", "defer takes no"),
+            entry("{'action':'park','lease':'a','pauseMs':1}", "park takes no"),
             entry("{'action':'fail','lease':'a','error':{}}", "must be a string"),
             entry("{'action':'fail','lease':'a','pause':1}", "unknown member"),
             entry("{'action':'skip','from':'-1','force':'very'}", "true or false"),
@@ -200,6 +251,9 @@ class LeaseRouteTest {
     assertThat(api.post(LEASE + "0", "{\"action\":\"skip\",\"from\":-1}").body())
         .contains("404", "there is no stream");
     assertThat(api.get("/v1/pools/shipper").body()).contains("400", "is required");
+    assertThat(api.get(POOL + "&state=done").body()).contains("400", "deferred or parked");
+    assertThat(api.post("/v1/claims/shipper?prefix=&maxAttempts=0", "").body())
+        .contains("400", "maxAttempts");
     assertThat(api.get(POOL + "*").body()).contains("400", "must not have *");
     assertThat(api.get("/v1/pools/a/b?prefix=").body()).contains("400", "without a slash");
     assertThat(api.get("/v1/pools?prefix=a").body()).contains("400", "unknown parameter");

@@ -1,14 +1,20 @@
-package io.replog.http.stream;
+package io.replog.http.claim;
 
 import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.micronaut.http.HttpResponse;
+import io.replog.core.stream.Links;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamRow;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.stream.JsonPages;
+import io.replog.http.stream.PageLoader;
+import io.replog.http.stream.ReadResult;
+import io.replog.http.stream.Start;
+import io.replog.http.stream.StreamReads;
 import io.replog.node.claim.Claim;
 import io.replog.replication.http.StreamBody;
 import java.util.List;
@@ -44,7 +50,7 @@ final class ClaimPage implements Claim.Pages {
   }
 
   @Override
-  public CompletableFuture<Claim.Extent> read(StreamRow row, Offset from, boolean isSingle) {
+  public CompletableFuture<Claim.Extent> read(StreamRow row, Offset from, Claim.Width width) {
     CompletableFuture<Claim.Extent> first =
         loading
             .exceptionally(_ -> null) // the claim has handled that failure
@@ -52,7 +58,7 @@ final class ClaimPage implements Claim.Pages {
                 _ -> {
                   loader.release(); // the position may have moved while an earlier page was loaded
                   further.clear();
-                  return load(row, from, isSingle);
+                  return load(row, from, width);
                 },
                 client::execute)
             .thenApply(
@@ -66,13 +72,13 @@ final class ClaimPage implements Claim.Pages {
 
   /** Loads one page after the other. After a page that fails, the later ones fail unread. */
   @Override
-  public CompletableFuture<Claim.Extent> readMore(StreamRow row, Offset from, boolean isSingle) {
+  public CompletableFuture<Claim.Extent> readMore(StreamRow row, Offset from, Claim.Width width) {
     CompletableFuture<Claim.Extent> next =
         loading
             .thenComposeAsync(
                 _ -> {
                   requireRoom();
-                  return load(row, from, isSingle);
+                  return load(row, from, width);
                 },
                 client::execute)
             .thenApply(
@@ -116,8 +122,15 @@ final class ClaimPage implements Claim.Pages {
         });
   }
 
-  private CompletableFuture<ReadResult> load(StreamRow row, Offset from, boolean isSingle) {
-    return loader.read(row, new Start.At(from), isSingle ? 1 : maxAppends);
+  private CompletableFuture<ReadResult> load(StreamRow row, Offset from, Claim.Width width) {
+    return loader.read(
+        row,
+        new Start.At(from),
+        switch (width) {
+          case ONE -> 1;
+          case USUAL -> maxAppends;
+          case WIDE -> Links.PAGE_APPENDS;
+        });
   }
 
   private void requireRoom() {

@@ -1,4 +1,4 @@
-package io.replog.http.stream;
+package io.replog.http.claim;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -14,6 +14,7 @@ import io.replog.core.stream.StreamRow;
 import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.problem.Json;
 import io.replog.http.problem.Problem;
+import io.replog.http.problem.ProblemException;
 import io.replog.http.read.ListResponses;
 import io.replog.http.read.ReadableLog;
 import io.replog.http.request.QueryParameters;
@@ -21,6 +22,7 @@ import io.replog.http.request.StreamPath;
 import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.BufferedResponses;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.stream.Remainder;
 import io.replog.node.claim.Claim;
 import io.replog.node.claim.Claims;
 import io.replog.node.claim.PoolView;
@@ -30,6 +32,7 @@ import io.replog.trust.Caller;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -58,22 +61,40 @@ final class PoolController {
 
   @Get(StreamPath.POOLS + "/{reader:.*}")
   CompletableFuture<HttpResponse<?>> view(HttpRequest<?> request) {
-    PoolView.Name pool = poolOf(request);
+    QueryParameters query = QueryParameters.of(request, List.of("prefix", "state", "after"));
+    PoolView.Name pool = poolOf(request, query);
+    PoolView.Filter filter = filterOf(query);
     RequestAuthenticator.requireReach(ClientConnection.of(request).caller(), pool.prefix());
-    return ask(request, onOutcome -> claims.view(pool.reader(), pool.prefix(), onOutcome));
+    return ask(request, onOutcome -> claims.view(pool.reader(), pool.prefix(), filter, onOutcome));
   }
 
   @Delete(StreamPath.POOLS + "/{reader:.*}")
   @Consumes(MediaType.ALL)
   CompletableFuture<HttpResponse<?>> forget(HttpRequest<?> request) {
-    PoolView.Name pool = poolOf(request);
+    PoolView.Name pool = poolOf(request, QueryParameters.of(request, List.of("prefix")));
     return ask(request, onOutcome -> claims.forget(pool, onOutcome));
   }
 
-  private static PoolView.Name poolOf(HttpRequest<?> request) {
+  private static PoolView.Name poolOf(HttpRequest<?> request, QueryParameters query) {
     return new PoolView.Name(
         StreamPath.claimant(StreamPath.POOLS + "/", request.getUri().getRawPath()),
-        ClaimQuery.prefix(request, QueryParameters.of(request, List.of("prefix"))));
+        ClaimQuery.prefix(request, query));
+  }
+
+  private static PoolView.@Nullable Filter filterOf(QueryParameters query) {
+    if (!query.has("state") && !query.has("after")) {
+      return null;
+    }
+    PoolView.State state =
+        switch (String.valueOf(query.text("state"))) {
+          case "failing" -> PoolView.State.FAILING;
+          case "deferred" -> PoolView.State.DEFERRED;
+          case "parked" -> PoolView.State.PARKED;
+          default ->
+              throw ProblemException.invalid(
+                  "parameter \"state\" must be failing, deferred or parked");
+        };
+    return new PoolView.Filter(state, Objects.requireNonNullElse(query.text("after"), ""));
   }
 
   private CompletableFuture<HttpResponse<?>> ask(
@@ -155,6 +176,9 @@ final class PoolController {
       writeStream(json, stream, remainders.get(stream.row().name()));
     }
     json.writeEndArray();
+    if (pool.next() != null) {
+      json.writeStringProperty("next", pool.next());
+    }
     json.writeEndObject();
   }
 
@@ -165,6 +189,9 @@ final class PoolController {
     json.writeNumberProperty("appends", pool.appends());
     json.writeNumberProperty("running", pool.running());
     json.writeNumberProperty("failing", pool.failing());
+    json.writeNumberProperty("deferred", pool.deferred());
+    json.writeNumberProperty("parked", pool.parked());
+    json.writeNumberProperty("dropped", pool.dropped());
     json.writeNumberProperty("idleWorkers", pool.idleWorkers());
     json.writeNumberProperty("oldestWaitMs", pool.oldestWaitMillis());
   }
@@ -172,7 +199,12 @@ final class PoolController {
   private static void writeStream(JsonGenerator json, Behind stream, @Nullable Remainder left) {
     boolean isAtBeginning = stream.from().equals(Offset.BEGINNING);
     boolean isPassed = left != null && !isAtBeginning && stream.from().n() < left.skipped();
-    PoolView.State state = isPassed ? PoolView.State.GONE : stream.state();
+    PoolView.State state =
+        isPassed
+                && stream.state() != PoolView.State.PARKED
+                && stream.state() != PoolView.State.DEFERRED
+            ? PoolView.State.GONE
+            : stream.state();
     json.writeStartObject();
     json.writeStringProperty("name", stream.row().name());
     json.writeStringProperty("from", isAtBeginning ? "-1" : stream.from().toString());

@@ -1,0 +1,331 @@
+package io.replog.sim.streams;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.replog.core.stream.Offset;
+import io.replog.core.stream.StreamOutcome;
+import io.replog.core.stream.StreamRequest;
+import io.replog.core.stream.StreamRow;
+import io.replog.node.claim.Claim;
+import io.replog.node.claim.ClaimLimits;
+import io.replog.node.claim.Claims;
+import io.replog.node.claim.LeaseAction;
+import io.replog.node.claim.PoolView;
+import io.replog.sim.harness.Scenario;
+import io.replog.sim.harness.SimNode;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+/** Jobs that wait, give up and take turns, in simulated time. */
+class JobsTest {
+  private static final LeaseAction.Outcome DONE = new LeaseAction.Done();
+  private static final Duration HOUR = Duration.ofHours(1);
+
+  private record Job(String name, int attempt, String lease, long wallMillis) {}
+
+  private final Scenario scenario = new Scenario(2, 2);
+  private final List<Job> jobs = new ArrayList<>();
+  private final List<Claim.Width> widths = new ArrayList<>();
+  private ClaimLimits limits = ClaimLimits.DEFAULT;
+  private SimNode master;
+  private Claims claims;
+  private int maxAttempts;
+  private int scans;
+
+  @Test
+  void aDeferralAndTheAttemptsOutlastATakeover() {
+    begin();
+    create("o/timer", null);
+    long due = master.wallMillis() + 60_000;
+    assertThat(act(next(), lease -> new LeaseAction.Defer(lease, due, false, false)))
+        .isEqualTo(DONE);
+    create("o/bad", null);
+    fail(next());
+    Job second = next();
+    fail(second);
+
+    takeOver();
+    fail(second); // the worker has missed the answer
+    Job third = next();
+    finish(third);
+    Job timer = next();
+
+    assertThat(third).extracting(Job::name, Job::attempt).containsExactly("o/bad", 3);
+    assertThat(timer).extracting(Job::name, Job::attempt).containsExactly("o/timer", 1);
+    assertThat(timer.wallMillis() - due).isBetween(0L, 50L);
+  }
+
+  @Test
+  void aJobWhoseWorkersDieIsParkedUntilARetryGivesItAllAttemptsBack() {
+    maxAttempts = 2;
+    begin();
+    create("o/a", null);
+    claim(Duration.ofSeconds(1));
+    scenario.pass(Duration.ofSeconds(2));
+    claim(Duration.ofSeconds(1));
+    scenario.pass(Duration.ofSeconds(2));
+    takeOver();
+    claim(HOUR);
+    append("o/a");
+    scenario.pass(Duration.ofMinutes(2));
+    assertThat(jobs).extracting(Job::attempt).containsExactly(1, 2);
+    assertThat(totals()).extracting("streams", "parked").containsExactly(0L, 1L);
+
+    assertThat(act("o/a", new LeaseAction.Retry(Offset.BEGINNING, true))).isEqualTo(DONE);
+    scenario.pass(Duration.ofSeconds(1));
+    assertThat(jobs).extracting(Job::attempt).containsExactly(1, 2, 1);
+  }
+
+  @Test
+  void aHandlerThatDefersAgainAfterItsNewsCausesNoLoop() {
+    begin();
+    create("o/a", null);
+    Job first = next();
+    append("o/a"); // is there already when the worker defers
+    deferForAnHour(first, true);
+    deferForAnHour(next(), true);
+    claim(HOUR);
+    scenario.pass(Duration.ofMinutes(1));
+    assertThat(widths).containsExactly(Claim.Width.USUAL, Claim.Width.WIDE);
+
+    append("o/a");
+    assertThat(widths).containsExactly(Claim.Width.USUAL, Claim.Width.WIDE, Claim.Width.WIDE);
+  }
+
+  @Test
+  void onlyARetryThatAsksForItEndsADeferral() {
+    begin();
+    create("o/a", null);
+    deferForAnHour(next(), false);
+    claim(HOUR);
+    append("o/a");
+    act("o/a", new LeaseAction.Retry(Offset.BEGINNING, true));
+    scenario.pass(Duration.ofSeconds(5));
+    assertThat(jobs).hasSize(1);
+
+    act("o/a", new LeaseAction.Retry(Offset.BEGINNING, false));
+    scenario.pass(Duration.ofSeconds(1));
+    assertThat(jobs).hasSize(2);
+  }
+
+  @Test
+  void aDeferralFollowsTheWallClockInBothDirections() {
+    begin();
+    create("o/a", null);
+    act(next(), lease -> new LeaseAction.Defer(lease, 10_000, true, false));
+    master.jumpClock(-HOUR.toMillis());
+    claim(HOUR);
+    scenario.pass(Duration.ofMinutes(1));
+    assertThat(jobs).hasSize(1);
+
+    master.jumpClock(HOUR.toMillis());
+    scenario.pass(Duration.ofSeconds(5));
+    assertThat(jobs).hasSize(2);
+  }
+
+  @Test
+  void aTtlWaitsForALeaseAndAParkedJobAndThenCountsFromTheFinish() {
+    begin();
+    create("o/a", 5L);
+    Job job = next();
+    scenario.pass(Duration.ofSeconds(30));
+    assertThat(act(job, lease -> new LeaseAction.Park(lease, "no item"))).isEqualTo(DONE);
+    takeOver();
+    scenario.pass(Duration.ofMinutes(3));
+    assertThat(row("o/a")).isNotNull();
+
+    finish(job);
+    scenario.pass(Duration.ofSeconds(3));
+    assertThat(row("o/a")).isNotNull();
+    scenario.pass(Duration.ofSeconds(4));
+    assertThat(row("o/a")).isNull();
+    assertThat(totals().dropped()).isZero();
+  }
+
+  @Test
+  void aPoolCountsTheJobThatNoWorkerHasTakenWithinItsTtl() {
+    begin();
+    claim(HOUR).close();
+    create("o/a", 5L);
+    append("o/a");
+    scenario.pass(Duration.ofSeconds(30));
+    assertThat(row("o/a")).isNull();
+    assertThat(totals()).extracting("streams", "dropped").containsExactly(0L, 2L);
+  }
+
+  @Test
+  void besideAnOldStandbyAWaitIsRefusedWithItsNameAndTheLeaseGoesOn() {
+    begin();
+    restartStandbyAs("0.12.0");
+    create("o/a", null);
+    Job job = next();
+
+    assertThat(act(job, lease -> new LeaseAction.Defer(lease, 1000, true, false)))
+        .isInstanceOf(LeaseAction.WaitRefused.class)
+        .asString()
+        .contains(standby().id(), "0.12.0");
+    assertThat(act(job, lease -> new LeaseAction.Park(lease, "")))
+        .isInstanceOf(LeaseAction.WaitRefused.class);
+    assertThat(act(job, LeaseAction.Renew::new)).isEqualTo(DONE);
+
+    restartStandbyAs("0.13.0");
+    assertThat(act(job, lease -> new LeaseAction.Park(lease, ""))).isEqualTo(DONE);
+  }
+
+  @Test
+  void waitsBeyondThePoolsMemoryEachEndOnTimeWithFewScans() {
+    limits = new ClaimLimits(1, 4000, 1000);
+    begin();
+    createAll(100);
+    long first = master.wallMillis() + 120_000;
+    for (int i = 0; i < 100; i++) {
+      long due = first + i * 1000L;
+      act(next(), lease -> new LeaseAction.Defer(lease, due, false, false));
+    }
+    List<Job> deferred = List.copyOf(jobs);
+    scans = 0;
+    scenario.pass(Duration.ofSeconds(60));
+    assertThat(scans).as("while nothing is due").isLessThan(2);
+    assertThat(totals()).extracting("streams", "queued", "deferred").containsExactly(0L, 0L, 100L);
+
+    for (int i = 0; i < 100; i++) {
+      Job job = next();
+      assertThat(job.name()).isEqualTo(deferred.get(i).name());
+      assertThat(job.wallMillis() - first - i * 1000L).isBetween(0L, 50L);
+    }
+    assertThat(scans).isLessThan(30);
+  }
+
+  @Test
+  void aQuietGroupGetsOneOfTheNextTwoClaimsBesideAFloodThatOverflowsTheQueue() {
+    limits = new ClaimLimits(1, 64 << 10, 1000); // has room for 130 names
+    begin();
+    createAll(300);
+    create("o/quiet/early", null);
+    assertThat(List.of(next().name(), next().name())).contains("o/quiet/early");
+
+    for (String name : List.of("o/quiet/late", "o/another/1")) {
+      next();
+      create(name, null);
+      assertThat(List.of(next().name(), next().name())).contains(name);
+    }
+  }
+
+  private void begin() {
+    scenario.start();
+    useActiveMaster();
+  }
+
+  private void takeOver() {
+    master.kill();
+    scenario.awaitMaster(standby());
+    useActiveMaster();
+  }
+
+  private SimNode standby() {
+    return scenario.node(master.id().equals("master-0") ? "master-1" : "master-0");
+  }
+
+  private void restartStandbyAs(String version) {
+    standby().kill();
+    standby().setVersion(version);
+    standby().start();
+    scenario.pass(Duration.ofSeconds(10));
+  }
+
+  private void useActiveMaster() {
+    master = scenario.active();
+    Executor scanner =
+        scan -> {
+          scans++;
+          scan.run();
+        };
+    claims = new Claims(master.node(), master.loop(), master.reads().index(), scanner, limits);
+  }
+
+  private void createAll(int streams) {
+    IntStream.range(0, streams).forEach(i -> create("o/flood/" + i, null));
+  }
+
+  private void create(String name, Long ttl) {
+    write(new StreamWrite.Create(name, false, "x", false, ttl, null, false).request(null));
+  }
+
+  private void append(String name) {
+    write(new StreamWrite.Append(name, false, "x", false, null, null, null).request(null));
+    scenario.pass(Duration.ofMillis(100));
+  }
+
+  private void finish(Job job) {
+    var position = new StreamRequest.StoreReader("reader", row(job.name()).end(), null);
+    write(new StreamRequest(job.name(), position, null, null));
+  }
+
+  private void write(StreamRequest request) {
+    StreamOutcome outcome =
+        scenario.answer(
+            done ->
+                master
+                    .node()
+                    .streams()
+                    .write(request, done, Runnable::run, () -> {}, Runnable::run));
+    assertThat(outcome).isNotInstanceOf(StreamOutcome.Failed.class);
+  }
+
+  private StreamRow row(String name) {
+    return master.node().streams().row(name);
+  }
+
+  private void fail(Job job) {
+    assertThat(act(job, lease -> new LeaseAction.Fail(lease, "no item", Duration.ZERO)))
+        .isEqualTo(DONE);
+  }
+
+  private void deferForAnHour(Job job, boolean wakes) {
+    assertThat(act(job, lease -> new LeaseAction.Defer(lease, HOUR.toMillis(), true, wakes)))
+        .isEqualTo(DONE);
+  }
+
+  private LeaseAction.Outcome act(Job job, Function<String, LeaseAction> action) {
+    return act(job.name(), action.apply(job.lease()));
+  }
+
+  private LeaseAction.Outcome act(String name, LeaseAction action) {
+    return scenario.answer(done -> claims.act("reader", name, action, done));
+  }
+
+  private PoolView.Totals totals() {
+    PoolView.Outcome outcome = scenario.answer(done -> claims.view("reader", "o/", done));
+    return ((PoolView.Details) outcome).totals();
+  }
+
+  private Job next() {
+    int before = jobs.size();
+    claim(HOUR);
+    assertThat(scenario.becomes(Duration.ofMinutes(2), () -> jobs.size() > before)).isTrue();
+    return jobs.getLast();
+  }
+
+  private Claims.Ticket claim(Duration lease) {
+    Claim.Pages pages =
+        (row, _, width) -> {
+          widths.add(width);
+          return completedFuture(new Claim.Extent(row.end(), false));
+        };
+    Claims.Ticket ticket =
+        claims.claim(
+            new Claim("reader", "o/", lease, 1, maxAttempts, pages),
+            outcome -> {
+              Claim.Grant grant = ((Claim.Leased) outcome).grants().getFirst();
+              jobs.add(new Job(grant.name(), grant.attempt(), grant.lease(), master.wallMillis()));
+            });
+    scenario.pass(Duration.ofMillis(50));
+    return ticket;
+  }
+}

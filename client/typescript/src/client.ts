@@ -199,6 +199,11 @@ export class Client {
     options: CallOptions & { concern?: "local" | "majority" | "linearizable" } = {},
   ): AsyncGenerator<Message, void> {
     const { concern = "linearizable", signal } = known("readMessages", options, "concern", "signal");
-    yield* readMessages(this.#cluster, start, concern, signal);
+    for await (const page of readMessages(this.#cluster, start, concern, signal)) {
+      for (const message of page) {
+        signal?.throwIfAborted();
+        yield message;
+      }
+    }
   }
 }

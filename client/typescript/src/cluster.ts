@@ -44,6 +44,8 @@ export interface Call {
   beforeForgetting?: () => void;
   /** Returns the body for the attempt after a failure. */
   bodyAfter?: (error: ReplogError) => string;
+  /** The client drops a longer body, and sets `isTooLong`. */
+  mostBytes?: number;
   /** The longest silence. */
   timeoutMs?: number;
   /** With this longest silence, an event stream arrives as `chunks`. The caller must abort `signal` to end the connection. */
@@ -330,7 +332,8 @@ export class Cluster {
       if (eventSilenceMs && status === 200 && headers.get("Content-Type")?.startsWith(EVENTS_TYPE)) {
         chunks = chunksOf(response, eventSilenceMs, attempt, () => void (signal?.aborted || this.#putLast(url)));
       }
-      answer = { status, headers, body: chunks ? new Uint8Array() : await silence.bodyOf(response), isHead: request.method === "HEAD", chunks };
+      const body = chunks ? new Uint8Array() : await silence.bodyOf(response, request.mostBytes);
+      answer = { status, headers, body: body ?? new Uint8Array(), isTooLong: !body, isHead: request.method === "HEAD", chunks };
     } catch (error) {
       if (endsPrerendering(error)) throw error;
       const failure = absence(url, error, stream);

@@ -9,6 +9,8 @@ export interface Answer {
   /** This is one result of a shared request, which has a refusal's document in `problem` instead of a body. */
   isShared?: boolean;
   problem?: Problem;
+  /** The body has passed the call's `mostBytes`, and is left out. */
+  isTooLong?: boolean;
   /** The request was a HEAD, so the body is empty by design. */
   isHead?: boolean;
   /** The body of an event stream, in place of `body`. The chunks end without an error if the connection fails. */

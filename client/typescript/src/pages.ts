@@ -11,6 +11,9 @@ export const NOW = "now";
 /** The offset at which a stream without appends ends. */
 export const EMPTY = /^0+\D/;
 
+/** Needs no encoding, and has no segment that fetch would resolve. */
+const PLAIN_NAME = /^[\w-]+(\/[\w-]+)*$/;
+
 /** Consecutive appends of one stream. Nothing checks that the values have the type T. */
 export interface Page<T = unknown> {
   stream: string;
@@ -58,6 +61,7 @@ export async function poll(cluster: Cluster, offsets: Map<string, string>, call:
 }
 
 export function pathOf(name: string): string {
+  if (typeof name === "string" && PLAIN_NAME.test(name)) return name;
   const segments = name.split("/");
   // fetch would resolve these segments, and so reach another stream
   if (segments.some((segment) => ["", ".", ".."].includes(segment))) {

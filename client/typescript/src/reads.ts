@@ -14,6 +14,13 @@ interface Part<T> extends Page<T> {
   isLast: boolean;
 }
 
+/** The bounds of a page of the log, in messages. */
+const [SMALLEST_PAGE, LARGEST_PAGE] = [256, 8192];
+/** The size at which a page stops growing. */
+const PAGE_BYTES = 1 << 20;
+/** The factor from one page to the next. A caller that leaves early has not waited for much that it does not need. */
+const GROWTH = 8;
+
 export async function read<T>(cluster: Cluster, stream: string, offset: string, signal?: AbortSignal): Promise<Page<T>> {
   const call: Call = { stream, lane: "reads", signal };
   const get = () => cluster.send("GET", `/v1/stream/${pathOf(stream)}`, { ...call, query: { offset } }, (answer) => partOf<T>(stream, offset, answer));
@@ -51,15 +58,23 @@ async function pollPart<T>(cluster: Cluster, stream: string, offset: string, cal
   return { ...pageOf<T>(wire), isLast: wire.closed || wire.upToDate === true };
 }
 
-export async function* readMessages(cluster: Cluster, from: number | undefined, concern: string, signal?: AbortSignal): AsyncGenerator<Message, void> {
-  for (;;) {
-    const call: Call = { query: { from, concern, limit: 256, show: "messages" }, headers: { Accept: JSON_TYPE }, lane: "reads", signal };
-    const messages = await cluster.send("GET", "/messages", call, messagesOf);
-    if (messages.length === 0) return;
-    for (const message of messages) {
-      from = message.sequence + 1;
-      yield message;
+/** Yields pages, which grow while their messages are short. A grown page that meets long messages is dropped and read in small ones, so memory stays bounded. */
+export async function* readMessages(cluster: Cluster, from: number | undefined, concern: string, signal?: AbortSignal): AsyncGenerator<Message[], void> {
+  const headers = { Accept: JSON_TYPE, "Accept-Encoding": "identity" }; // gzip takes longer than a local network needs for the bytes
+  const parse = (answer: Answer) => (answer.isTooLong ? undefined : { messages: messagesOf(answer), bytes: answer.body.length });
+  for (let [limit, largest] = [SMALLEST_PAGE, LARGEST_PAGE]; ; ) {
+    const mostBytes = limit > SMALLEST_PAGE ? 4 * PAGE_BYTES : undefined;
+    const call: Call = { query: { from, concern, limit, show: "messages" }, headers, lane: "reads", mostBytes, signal };
+    const page = await cluster.send("GET", "/messages", call, parse);
+    if (!page) {
+      [limit, largest] = [SMALLEST_PAGE, Math.floor(limit / GROWTH)]; // so a call drops at most two pages
+      continue;
     }
+    const last = page.messages.at(-1);
+    if (!last) return;
+    from = last.sequence + 1;
+    limit = Math.max(SMALLEST_PAGE, Math.min(GROWTH * limit, Math.floor((PAGE_BYTES * page.messages.length) / page.bytes), largest));
+    yield page.messages;
   }
 }
 

@@ -75,7 +75,7 @@ class Group<R> {
     if (!this.#isGathering) void this.#gather();
     return new Promise((resolve, reject) => {
       let forget = () => {};
-      const waiter: Waiter<R> = { bytes, hasLeft: false, admit: (seat) => (forget(), resolve(seat)), refuse: (error) => (forget(), reject(error as Error)) };
+      const waiter: Waiter<R> = { bytes, hasLeft: false, admit: (seat) => (forget(), resolve(seat)), refuse: (error) => (forget(), reject(error)) };
       this.#waiting.add(waiter);
       this.#waitingBytes += bytes;
       forget = onAbort(signal, () => {

@@ -30,14 +30,17 @@ export class Silence {
     this.#timer = setTimeout(onTimeout, limitMs + Math.min(Math.floor(uploadLength / SLOWEST_BYTES_PER_MS), LONGEST_UPLOAD_MS));
   }
 
-  async bodyOf(response: Response): Promise<Uint8Array> {
+  /** Returns nothing, and drops the rest, if the body is longer than `mostBytes`. */
+  async bodyOf(response: Response, mostBytes = Infinity): Promise<Uint8Array | undefined> {
     this.#restart();
     // the user's own fetch may have no stream
     if (typeof response.body?.getReader !== "function") return new Uint8Array(await response.arrayBuffer());
     const [reader, parts] = [response.body.getReader(), [] as Uint8Array[]];
-    for (let part = await reader.read(); !part.done; part = await reader.read()) {
+    for (let bytes = 0, part = await reader.read(); !part.done; part = await reader.read()) {
       this.#restart();
       parts.push(part.value);
+      bytes += part.value.length;
+      if (bytes > mostBytes) return void (await reader.cancel());
     }
     return joined(parts);
   }

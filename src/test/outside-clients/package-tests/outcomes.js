@@ -250,6 +250,19 @@ test("messages have their sequences with and without a gap", async (t) => {
   assert.deepEqual(read, ["4a", "5b", "7c", "9d"]);
 });
 
+test("pages of messages grow while the messages are short, and a grown page that meets long ones is dropped", async (t) => {
+  const texts = [...Array(3000).fill("short"), ...Array(600).fill("x".repeat(10_000))];
+  const limits = [];
+  const { url } = await relay(t, ({ url }) => {
+    const [from, limit] = ["from", "limit"].map((name) => Number(new URL(url, NODE).searchParams.get(name)));
+    limits.push(limit);
+    return { status: 200, headers: { "content-type": "application/json" }, body: JSON.stringify({ from, messages: texts.slice(from - 1, from - 1 + limit) }) };
+  });
+  const messages = await Array.fromAsync(connect({ urls: url }).readMessages(1));
+  assert.ok(messages.length === texts.length && messages.every(({ sequence, text }, index) => sequence === index + 1 && text === texts[index]));
+  assert.deepEqual(limits, [256, 2048, 8192, 256, 1024, ...Array(6).fill(256)]);
+});
+
 test("an append to a closed stream has an error class of its own", async () => {
   const name = await streamOf("placed");
   await direct.append(name, "shipped", { key: "shipped" });

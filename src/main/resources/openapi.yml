@@ -812,11 +812,15 @@ paths:
     post:
       tags: [streams]
       operationId: writeMany
-      summary: Send up to 1000 writes in one request
+      summary: Send up to 1000 writes in one request, or commit up to 100 together
       description: >-
         The master decides each write as if it had come alone, and the writes to one stream keep their order.
         One bad write fails alone. Each write needs the role and the prefix that it needs alone.
         After 4xx or 503 for the whole request, nothing of it is stored. After 500 or 504, each write has an unknown outcome.
+        With atomic, the master stores all writes or none. Such a commit has at most one append or creation for each stream, and
+        one write with a key or a producer, which covers all writes. Conditions and positions refer to the streams before the commit.
+        A refused commit gets the status and the problem of its first failed write. The problem's member failed has the result
+        of each failed write, with its index.
       requestBody:
         required: true
         content:
@@ -826,6 +830,7 @@ paths:
               required: [writes]
               properties:
                 writes: {type: array, minItems: 1, maxItems: 1000, items: {$ref: "#/components/schemas/Write"}}
+                atomic: {type: boolean, default: false}
               additionalProperties: false
             example:
               writes:
@@ -842,18 +847,25 @@ paths:
                 required: [results]
                 properties:
                   results: {type: array, items: {$ref: "#/components/schemas/WriteResult"}}
+                  repeated: {type: boolean, description: "Present if an earlier commit with this key or producer has stored the writes. The results then have no offsets"}
               example:
                 results:
                   - {status: 204, offset: 0000000000000001-27e6437b}
                   - {status: 200, offset: 0000000000000001-30172e8d, closed: true, epoch: 0, seq: 0}
                   - {status: 204}
         "400": {$ref: "#/components/responses/InvalidRequest"}
+        "403": {$ref: "#/components/responses/StreamForbidden"}
+        "404": {$ref: "#/components/responses/NotFound"}
+        "409": {$ref: "#/components/responses/Conflict"}
+        "410": {$ref: "#/components/responses/Gone"}
+        "412": {$ref: "#/components/responses/OffsetMismatch"}
         "413": {$ref: "#/components/responses/TooLarge"}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "421": {$ref: "#/components/responses/NotMaster"}
         "500": {$ref: "#/components/responses/Failed"}
         "503": {$ref: "#/components/responses/NotNow"}
         "504": {$ref: "#/components/responses/UnknownOutcome"}
+        "507": {$ref: "#/components/responses/DiskFull"}
   /v1/readers/{reader}/{name}:
     get:
       tags: [streams]
@@ -2260,7 +2272,7 @@ components:
       additionalProperties: false
     Write:
       type: object
-      description: An append, a creation, both, or with reader a position
+      description: "An append, a creation, both, or with reader a position. In a commit, a write with only at is a condition"
       required: [stream]
       properties:
         stream: {type: string, description: "The name in plain text, without percent-encoding"}

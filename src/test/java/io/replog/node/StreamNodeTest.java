@@ -1,5 +1,7 @@
 package io.replog.node;
 
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
 import static io.replog.core.stream.StreamRequests.DELETE;
 import static io.replog.core.stream.StreamRequests.TEXT;
 import static io.replog.core.stream.StreamRequests.append;
@@ -322,6 +324,13 @@ class StreamNodeTest {
       master.disk.put(StreamTableFile.NAME, i % 2 == 0 ? damaged : Arrays.copyOf(saved, i));
       assertThat(master.appliedAtOpening()).isZero();
     }
+    assertThat(read("s")).isEqualTo("ab");
+
+    ByteBuffer old = ByteBuffer.wrap(saved.clone()).putInt(0, 1); // its rows may lack waits
+    CRC32C sum = new CRC32C();
+    sum.update(old.array(), 0, saved.length - 4);
+    master.disk.put(StreamTableFile.NAME, old.putInt(saved.length - 4, (int) sum.getValue()).array());
+    assertThat(master.appliedAtOpening()).isZero();
     assertThat(read("s")).isEqualTo("ab");
 
     StreamNodeTest other = new StreamNodeTest();

@@ -77,6 +77,12 @@ public final class StreamFrame {
     rows.put(name, null);
   }
 
+  /** Adds a frame that begins where this one ends. */
+  void addAll(StreamFrame next) {
+    entries.addAll(next.entries);
+    rows.putAll(next.rows);
+  }
+
   /** Returns the number of entries so far. */
   public int size() {
     return entries.size();

@@ -1,5 +1,7 @@
 package io.replog.core.stream;
 
+import java.util.List;
+import java.util.SortedMap;
 import io.replog.core.AppendOutcome;
 import io.replog.core.Refusal;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +31,24 @@ public sealed interface StreamOutcome {
   record Appended(
       boolean isDuplicate, Offset next, boolean closed, @Nullable Producer producer, int streamId)
       implements StreamOutcome {}
+
+  /**
+   * The log has all writes of a {@link Commit}.
+   *
+   * @param results one for each write
+   * @param isRepeated true if an earlier request with the same key or producer has stored them
+   */
+  record Committed(List<StreamOutcome> results, boolean isRepeated) implements StreamOutcome {}
+
+  /** An earlier commit has stored this write. The master no longer knows its offset. */
+  record Repeated() implements StreamOutcome {}
+
+  /**
+   * The log has no write of a {@link Commit}.
+   *
+   * @param failures the outcome of each write that has failed, by its index
+   */
+  record CommitRefused(SortedMap<Integer, StreamOutcome> failures) implements StreamOutcome {}
 
   record Deleted() implements StreamOutcome {}
 

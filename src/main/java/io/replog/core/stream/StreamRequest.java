@@ -1,5 +1,6 @@
 package io.replog.core.stream;
 
+import java.util.List;
 import java.time.Duration;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +20,8 @@ public record StreamRequest(
   public static final long MAX_TTL_SECONDS = 100L * 365 * 24 * 3600;
 
   /** What a request does. */
-  public sealed interface Action {
+  public sealed interface Action
+      permits Create, Append, StoreReader, StoreJob, Cut, SetLifetime, Delete, Expect, Commit {
     /** Returns the data to append, which may be empty. */
     default StreamBody body() {
       return StreamBody.EMPTY;
@@ -148,6 +150,9 @@ public record StreamRequest(
   public record StoreJob(String reader, int streamId, long from, UnaryOperator<JobState> change)
       implements Action {}
 
+  /** Changes nothing, and fails unless the stream ends at this offset. For a {@link Commit}. */
+  public record Expect(Offset end) implements Action {}
+
   /** Makes a stream forget the appends before an offset. Its forks keep theirs. */
   public record Cut(Offset offset) implements Action {}
 
@@ -193,8 +198,30 @@ public record StreamRequest(
    */
   public record ForkOf(String source, @Nullable Offset offset, long subOffset) {}
 
+  StreamRequest with(Action other) {
+    return new StreamRequest(name, other, timeout, token);
+  }
+
+  /** Returns this request. A commit collects its checks, because each position needs one. */
+  public StreamRequest withCheck(int part, OffsetCheck check) {
+    return action instanceof Commit commit ? with(commit.withCheck(part, check)) : this;
+  }
+
+  /** Returns the writes of a commit, or else this request alone. */
+  public List<StreamRequest> parts() {
+    return action instanceof Commit commit ? commit.writes() : List.of(this);
+  }
+
+  /** Returns whether this is a condition, or changes only a reader. */
+  public boolean leavesDataAlone() {
+    return action instanceof Expect || action instanceof StoreReader || action instanceof StoreJob;
+  }
+
   /** Returns whether the master may have to read the log before it decides. */
   public boolean mayReadLog() {
+    if (action instanceof Commit commit) {
+      return commit.writes().stream().anyMatch(StreamRequest::mayReadLog);
+    }
     return action instanceof StoreReader
         || action instanceof Cut
         || (action instanceof Create create && create.fork() != null);
@@ -202,6 +229,9 @@ public record StreamRequest(
 
   /** Returns whether the master may decide later requests first. A cap may await compaction. */
   public boolean mayBeOvertaken() {
+    if (action instanceof Commit commit) {
+      return commit.writes().stream().anyMatch(StreamRequest::mayBeOvertaken);
+    }
     Create create = creation();
     return mayReadLog() || (create != null && !create.caps().isNone());
   }

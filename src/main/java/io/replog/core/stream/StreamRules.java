@@ -1,5 +1,6 @@
 package io.replog.core.stream;
 
+import io.replog.core.stream.StreamRequest.Expect;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
@@ -69,8 +70,16 @@ public record StreamRules(
     }
   }
 
-  /** Read the {@link OffsetCheck} from this row's entries, and ask again with it. */
-  public record ReadSource(StreamRow source) implements Decision {}
+  /**
+   * Read the {@link OffsetCheck} from this row's entries, and ask again with it.
+   *
+   * @param part the index in {@link StreamRequest#parts} of the write that needs the check
+   */
+  public record ReadSource(StreamRow source, int part) implements Decision {
+    public ReadSource(StreamRow source) {
+      this(source, 0);
+    }
+  }
 
   /**
    * Decides a request.
@@ -80,6 +89,12 @@ public record StreamRules(
   public Decision decide(StreamRequest request, @Nullable OffsetCheck check) {
     StreamRow row = rows.apply(request.name());
     return switch (request.action()) {
+      case Commit commit -> CommitRules.decide(this, commit);
+      case Expect(Offset end) when row != null && !row.gone() ->
+          new Answer(
+              isSameOffset(end, row.end())
+                  ? new Appended(true, row.end(), row.closed(), null, row.id())
+                  : new StreamOutcome.WrongOffset(row.end()));
       case Create create when row != null -> new Answer(compare(row, create));
       case Create create -> create(request.name(), create, check);
       case Append append when row != null && !row.gone() ->
@@ -94,9 +109,20 @@ public record StreamRules(
       case StoreJob job when row != null && !row.gone() -> storeJob(row, job);
       case StreamRequest.Cut(Offset at) when row != null && !row.gone() -> cut(row, at, check);
       case SetLifetime lifetime when row != null && !row.gone() -> setLifetime(row, lifetime);
-      case Append _, Delete _, StoreReader _, StoreJob _, StreamRequest.Cut _, SetLifetime _ ->
+      case Append _, Delete _, Expect _, StoreReader _, StoreJob _, StreamRequest.Cut _, SetLifetime _ ->
           new Answer(row == null ? new StreamOutcome.NotFound() : new StreamOutcome.Gone());
     };
+  }
+
+  /** Returns the rules for a write whose entries follow those of a frame. */
+  StreamRules after(StreamFrame frame) {
+    return new StreamRules(
+        name -> frame.rows().containsKey(name) ? frame.rows().get(name) : rows.apply(name),
+        nextSequence + frame.size(),
+        clockMillis,
+        ids,
+        isDiskTight,
+        repetitions);
   }
 
   /**

@@ -1,5 +1,8 @@
 package io.replog.http.append;
 
+import io.replog.core.stream.Commit;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
@@ -33,7 +36,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@code POST /v1/writes}: many writes to streams in one request. Each gets the result that it
- * would get alone. Only a request of which the master has taken nothing is refused as a whole.
+ * would get alone. Only a request of which the master has taken nothing is refused as a whole. With
+ * {@code atomic}, the writes are one {@link Commit}.
  */
 final class SharedWrite implements Write<List<StreamOutcome>> {
   /** The room for one result with a problem, apart from the percent-encoded name in it. */
@@ -49,12 +53,13 @@ final class SharedWrite implements Write<List<StreamOutcome>> {
   /** One for each write. Known after {@link #parse}. */
   private List<Part> parts = List.of();
 
+  private boolean isAtomic;
   private boolean mayBeOvertaken;
 
   private sealed interface Part {}
 
   /** A write that is not valid or not allowed. */
-  private record Rejected(HttpResponse<?> response) implements Part {}
+  private record Rejected(MutableHttpResponse<?> response) implements Part {}
 
   private record Submitted(StreamAnswer answer, long size) implements Part {}
 
@@ -84,7 +89,10 @@ final class SharedWrite implements Write<List<StreamOutcome>> {
       HttpHeaders headers, byte[] sent, @Nullable String token) {
     byte[] body = type.toUtf8(sent);
     List<StreamRequest> requests = new ArrayList<>();
-    parts = WritesReader.split(body).stream().map(write -> read(write, token, requests)).toList();
+    WritesReader.Body split = WritesReader.split(body);
+    isAtomic = split.isAtomic();
+    parts = split.writes().stream().map(write -> read(write, token, requests)).toList();
+    List<StreamRequest> submitted = isAtomic ? commitOf(requests) : requests;
     mayBeOvertaken = requests.stream().anyMatch(StreamRequest::mayBeOvertaken);
     long responseBytes =
         (long) RESULT_BYTES * parts.size()
@@ -98,10 +106,10 @@ final class SharedWrite implements Write<List<StreamOutcome>> {
     return new Parsed<>(
         parts.size(),
         requests.stream().mapToLong(StreamRequest::size).sum(),
-        requests.isEmpty()
+        submitted.isEmpty()
             ? SharedWrite::submitNothing
             : (master, onResult, via, onTaken) ->
-                master.streams().writeAll(requests, onResult, via, onTaken, readers),
+                master.streams().writeAll(submitted, onResult, via, onTaken, readers),
         () -> AppendTraces.forwarded(HttpMethod.POST, StreamPath.WRITES, headers, List.of(), body));
   }
 
@@ -119,17 +127,13 @@ final class SharedWrite implements Write<List<StreamOutcome>> {
   @Override
   public CompletableFuture<MutableHttpResponse<?>> finish(
       List<StreamOutcome> outcomes, Measurement measurement) {
-    List<HttpResponse<?>> responses = new ArrayList<>(parts.size());
-    Iterator<StreamOutcome> next = outcomes.iterator();
-    for (Part part : parts) {
-      responses.add(
-          switch (part) {
-            case Rejected(HttpResponse<?> response) -> response;
-            case Submitted(StreamAnswer answer, long size) ->
-                answer.respond(
-                    next.next(), node, measurement.ofPart(answer.hasData() ? 1 : 0, size));
-          });
+    if (isAtomic) {
+      MutableHttpResponse<?> response = finishCommit(outcomes, measurement);
+      measurement.finishTrace(
+          response.code() == 200 ? AppendMetrics.Outcome.SATISFIED : AppendMetrics.Outcome.REFUSED);
+      return completedFuture(response);
     }
+    List<MutableHttpResponse<?>> responses = respondToAll(outcomes, measurement);
     Refusal ofAll = refusal(outcomes);
     if (ofAll != null) {
       measurement.finishTrace(AppendMetrics.Outcome.REFUSED);
@@ -158,6 +162,60 @@ final class SharedWrite implements Write<List<StreamOutcome>> {
     responseMemory.close();
   }
 
+  /** Returns no request if a write is rejected. */
+  private List<StreamRequest> commitOf(List<StreamRequest> requests) {
+    try {
+      return requests.size() < parts.size() ? List.of() : List.of(Commit.of(requests));
+    } catch (IllegalArgumentException e) {
+      throw ProblemException.invalid(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private MutableHttpResponse<?> finishCommit(
+      List<StreamOutcome> outcomes, Measurement measurement) {
+    SortedMap<Integer, MutableHttpResponse<?>> failures = new TreeMap<>();
+    switch (outcomes.isEmpty() ? null : outcomes.getFirst()) {
+      case null -> {
+        for (int i = 0; i < parts.size(); i++) {
+          if (parts.get(i) instanceof Rejected(MutableHttpResponse<?> response)) {
+            failures.put(i, response);
+          }
+        }
+      }
+      case StreamOutcome.CommitRefused(var refused) ->
+          refused.forEach(
+              (index, outcome) ->
+                  failures.put(index, respond((Submitted) parts.get(index), outcome, measurement)));
+      case StreamOutcome.Committed(List<StreamOutcome> results, boolean isRepeated) -> {
+        return WriteResults.of(respondToAll(results, measurement), isRepeated);
+      }
+      case StreamOutcome ofAll -> {
+        return respond((Submitted) parts.getFirst(), ofAll, measurement);
+      }
+    }
+    return WriteResults.refusal(failures);
+  }
+
+  private List<MutableHttpResponse<?>> respondToAll(
+      List<StreamOutcome> outcomes, Measurement measurement) {
+    List<MutableHttpResponse<?>> responses = new ArrayList<>(parts.size());
+    Iterator<StreamOutcome> next = outcomes.iterator();
+    for (Part part : parts) {
+      responses.add(
+          switch (part) {
+            case Rejected(MutableHttpResponse<?> response) -> response;
+            case Submitted submitted -> respond(submitted, next.next(), measurement);
+          });
+    }
+    return responses;
+  }
+
+  private MutableHttpResponse<?> respond(
+      Submitted part, StreamOutcome outcome, Measurement measurement) {
+    StreamAnswer answer = part.answer();
+    return answer.respond(outcome, node, measurement.ofPart(answer.hasData() ? 1 : 0, part.size()));
+  }
+
   private static Node.Cancellable submitNothing(
       Node node, Consumer<List<StreamOutcome>> onResult, Executor via, Runnable onTaken) {
     onTaken.run();
@@ -168,10 +226,10 @@ final class SharedWrite implements Write<List<StreamOutcome>> {
   /** Adds a valid write that the caller may send to the requests. */
   private Part read(JsonSpan write, @Nullable String token, List<StreamRequest> requests) {
     try {
-      StreamRequest request = WritesReader.read(write, token);
+      StreamRequest request = WritesReader.read(write, isAtomic, token);
       StreamAnswer answer = StreamAnswer.to(request);
       boolean hasRole =
-          answer.isOfReader() || authenticator.allowsOnStreams(caller, Permission.APPEND);
+          request.leavesDataAlone() || authenticator.allowsOnStreams(caller, Permission.APPEND);
       if (answer.isOfProducer() && !(hasRole && caller.reaches(request.name()))) {
         return new Rejected(authenticator.producerDenial(caller));
       } else if (!hasRole) {

@@ -26,6 +26,7 @@ record StreamAnswer(String name, boolean hasData, boolean isOfReader, boolean is
           measurement.finish(created.isNew() ? Outcome.SATISFIED : Outcome.REPLAYED);
       case StreamOutcome.Appended appended ->
           measurement.finish(appended.isDuplicate() ? Outcome.REPLAYED : Outcome.SATISFIED);
+      case StreamOutcome.Repeated() -> measurement.finish(Outcome.REPLAYED);
       case StreamOutcome.Deleted _,
           StreamOutcome.Cut _,
           StreamOutcome.ReaderStored _,

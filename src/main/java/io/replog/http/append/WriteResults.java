@@ -1,5 +1,8 @@
 package io.replog.http.append;
 
+import java.util.Collection;
+import java.util.SortedMap;
+import static java.util.Objects.requireNonNull;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.micronaut.http.HttpHeaders;
@@ -31,22 +34,51 @@ final class WriteResults {
 
   private WriteResults() {}
 
-  static MutableHttpResponse<?> of(List<? extends HttpResponse<?>> responses) {
+  static MutableHttpResponse<?> of(Collection<MutableHttpResponse<?>> responses) {
+    return of(responses, false);
+  }
+
+  /**
+   * @param isRepeated whether the writes are those of an earlier commit, whose offsets are unknown
+   */
+  static MutableHttpResponse<?> of(
+      Collection<MutableHttpResponse<?>> responses, boolean isRepeated) {
     byte[] body =
         Json.bytes(
             json -> {
               json.writeStartObject();
+              if (isRepeated) {
+                json.writeBooleanProperty("repeated", true);
+                responses.forEach(one -> one.getHeaders().remove(StreamResponses.NEXT_OFFSET));
+              }
               json.writeArrayPropertyStart("results");
-              responses.forEach(response -> write(json, response));
+              responses.forEach(response -> write(json.writeStartObject(), response));
               json.writeEndArray();
               json.writeEndObject();
             });
     return HttpResponse.ok(body).contentType(MediaType.APPLICATION_JSON_TYPE);
   }
 
+  /** Returns the response to a commit's first failed write, whose problem then lists them all. */
+  static MutableHttpResponse<?> refusal(SortedMap<Integer, MutableHttpResponse<?>> failures) {
+    MutableHttpResponse<?> first = failures.firstEntry().getValue();
+    byte[] failed =
+        Json.bytes(
+            json -> {
+              json.writeStartArray();
+              failures.forEach(
+                  (index, response) ->
+                      write(json.writeStartObject().writeNumberProperty("index", index), response));
+              json.writeEndArray();
+            });
+    String problem = new String((byte[]) requireNonNull(first.body()), UTF_8);
+    String members = problem.substring(0, problem.lastIndexOf('}'));
+    return first.body((members + ",\"failed\":" + new String(failed, UTF_8) + "}").getBytes(UTF_8));
+  }
+
+  /** Writes the members of a result, and ends its object. */
   private static void write(JsonGenerator json, HttpResponse<?> response) {
     HttpHeaders headers = response.getHeaders();
-    json.writeStartObject();
     json.writeNumberProperty("status", response.code());
     for (var member : STRINGS) {
       String value = headers.get(member.getKey());

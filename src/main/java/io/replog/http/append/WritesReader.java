@@ -53,17 +53,18 @@ final class WritesReader {
     this.write = new JsonMembers("a write", write, OF_WRITE);
   }
 
+  /** A request's body, whose writes are still unparsed. */
+  record Body(List<JsonSpan> writes, boolean isAtomic) {}
+
   /**
-   * Returns the writes of a body, still unparsed.
+   * Splits a body into its writes.
    *
    * @throws ProblemException 400
    */
-  static List<JsonSpan> split(byte[] body) {
+  static Body split(byte[] body) {
     try {
-      JsonSpan array =
-          required(
-              "writes",
-              new JsonMembers("the body", JsonSpan.of(body), List.of("writes")).get("writes"));
+      var members = new JsonMembers("the body", JsonSpan.of(body), List.of("writes", "atomic"));
+      JsonSpan array = required("writes", members.get("writes"));
       if (!array.isArray()) {
         throw invalid("writes", "must be an array");
       }
@@ -78,7 +79,7 @@ final class WritesReader {
       if (writes.isEmpty()) {
         throw invalid("writes", "must have at least one write");
       }
-      return writes;
+      return new Body(writes, members.isTrue("atomic"));
     } catch (IllegalArgumentException e) {
       throw ProblemException.invalid(String.valueOf(e.getMessage()));
     }
@@ -90,11 +91,11 @@ final class WritesReader {
    * @param token name of the client's token, null if clients need no token
    * @throws ProblemException 400
    */
-  static StreamRequest read(JsonSpan write, @Nullable String token) {
+  static StreamRequest read(JsonSpan write, boolean isAtomic, @Nullable String token) {
     try {
       var reader = new WritesReader(write);
       String name = required("stream", reader.write.text("stream", StreamName::check));
-      Action action = reader.write.has("reader") ? reader.position() : reader.change();
+      Action action = reader.write.has("reader") ? reader.position() : reader.change(isAtomic);
       return new StreamRequest(name, action, null, token);
     } catch (IllegalArgumentException e) {
       throw ProblemException.invalid(String.valueOf(e.getMessage()));
@@ -119,7 +120,7 @@ final class WritesReader {
         write.text("from", Offset::parse));
   }
 
-  private Action change() {
+  private Action change(boolean isAtomic) {
     write.forbid("needs \"reader\"", "from", "position");
     byte[] data = data();
     String type =
@@ -131,6 +132,10 @@ final class WritesReader {
     if (data.length == 0 && create != null) {
       write.forbid("needs data to append", "at", "key", "producer");
       return creation(create, type, closes);
+    }
+    if (isAtomic && write.has("at") && !write.has("append") && !write.has("base64") && !closes) {
+      write.forbid("needs data to append", "key", "producer");
+      return new StreamRequest.Expect(required("at", write.text("at", Offset::parse)));
     }
     if (data.length == 0 && !closes) {
       throw new IllegalArgumentException(

@@ -1,5 +1,7 @@
 package io.replog.node.stream;
 
+import io.replog.core.stream.Commit;
+import java.util.ArrayList;
 import static java.util.Objects.requireNonNull;
 
 import io.replog.core.AppendOutcome;
@@ -213,29 +215,28 @@ public final class StreamWrites {
   public Cancellable write(
       StreamRequest request, Consumer<StreamOutcome> onResult, ReadExecutor readers) {
     String name = request.name(); // the callback must not keep the body in memory
-    String used =
-        switch (request.action()) {
-          case Create create -> create.fork() == null ? name : create.fork().source();
-          case StreamRequest.Delete _ -> null;
-          case StreamRequest.Append _,
-              StreamRequest.StoreReader _,
-              StreamRequest.StoreJob _,
-              StreamRequest.Cut _,
-              SetLifetime _ ->
-              name;
-        };
-    upkeep.onRequest(request);
+    List<String> used = usedBy(request);
+    request.parts().forEach(upkeep::onRequest);
     return admit(
         request,
         outcome -> {
           if (outcome instanceof StreamOutcome.Deleted) {
             upkeep.onDeleted(name);
-          } else if (used != null && mayBeUnrecorded(outcome)) {
-            renew(used);
+          } else if (mayBeUnrecorded(outcome)) {
+            used.forEach(this::renew);
           }
           onResult.accept(outcome);
         },
         readers);
+  }
+
+  private static List<String> usedBy(StreamRequest request) {
+    return switch (request.action()) {
+      case Create create when create.fork() != null -> List.of(create.fork().source());
+      case StreamRequest.Delete _ -> List.of();
+      case Commit commit -> commit.writes().stream().map(StreamRequest::name).toList();
+      default -> List.of(request.name());
+    };
   }
 
   /** Returns whether a request counts as a use, although no entry may say so. */
@@ -244,6 +245,7 @@ public final class StreamWrites {
         || outcome instanceof StreamOutcome.TableFull
         || outcome instanceof StreamOutcome.ReaderStored
         || outcome instanceof StreamOutcome.Cut
+        || outcome instanceof StreamOutcome.Committed
         || (outcome instanceof StreamOutcome.Appended appended && appended.isDuplicate());
   }
 
@@ -273,6 +275,9 @@ public final class StreamWrites {
 
   /** A client may repeat the creation of a stream with caps while compaction is paused. */
   private boolean needsFence(StreamRequest request) {
+    if (request.action() instanceof Commit commit) {
+      return commit.writes().stream().anyMatch(this::needsFence);
+    }
     Create create = request.creation();
     if (create != null && !create.caps().isNone()) {
       StreamRow row = overlay.row(request.name());
@@ -301,16 +306,20 @@ public final class StreamWrites {
       }
       case StreamRules.Write write -> append(request, write, onResult);
       case StreamRules.Answer(StreamOutcome outcome) -> confirm(request, outcome, onResult);
-      case StreamRules.ReadSource(StreamRow source) when checks.takeKnown(source, request) ->
-          decide(request, new OffsetCheck.Valid(source), onResult, readers);
-      case StreamRules.ReadSource(StreamRow source) -> {
+      case StreamRules.ReadSource(StreamRow source, int part)
+          when checks.takeKnown(source, request.parts().get(part)) -> {
+        OffsetCheck valid = new OffsetCheck.Valid(source);
+        yield decide(request.withCheck(part, valid), valid, onResult, readers);
+      }
+      case StreamRules.ReadSource(StreamRow source, int part) -> {
         Wait wait = new Wait(request.timeout(), onResult);
         wait.check =
             checks.prepare(
                 source,
-                request.action(),
+                request.parts().get(part).action(),
                 readers,
-                (found, onDone) -> decideAgain(request, found, wait, readers, onDone),
+                (found, onDone) ->
+                    decideAgain(request.withCheck(part, found), found, wait, readers, onDone),
                 wait::refuse);
         wait.afterCommitOf(reliedOn(request), wait.check::start);
         yield wait.handle();
@@ -339,8 +348,11 @@ public final class StreamWrites {
     }
   }
 
-  /** Returns the last entry that has changed the request's stream or its source, or 0. */
+  /** Returns the last entry that has changed one of the request's streams or its source, or 0. */
   private long reliedOn(StreamRequest request) {
+    if (request.action() instanceof Commit commit) {
+      return commit.writes().stream().mapToLong(this::reliedOn).max().orElseThrow();
+    }
     long sequence = overlay.sequenceOf(request.name());
     return request.action() instanceof Create create && create.fork() != null
         ? Math.max(sequence, overlay.sequenceOf(create.fork().source()))
@@ -365,13 +377,22 @@ public final class StreamWrites {
       String why = old + " runs version 0.12.0, which would forget the wait; finish the upgrade";
       return answerNow(new StreamOutcome.Conflict(why), onResult);
     }
-    boolean mayEndWork =
-        isOfPosition(request)
-            && hasTtl(write.frame().rows().get(request.name()))
-            && requireNonNull(overlay.row(request.name())).isInWork();
     StreamOutcome success = write.outcome(); // the callback must not keep the frame in memory
     upkeep.uses().claimRoom();
-    boolean creates = request.creation() != null && overlay.row(request.name()) == null;
+    List<Runnable> upkeeps = new ArrayList<>(0);
+    for (StreamRequest part : request.parts()) {
+      String name = part.name();
+      StreamRow after = write.frame().rows().get(name);
+      if (part.creation() != null && after != null && overlay.row(name) == null) {
+        upkeeps.add(() -> upkeep.onCreated(name));
+      } else if (part.action() instanceof SetLifetime) {
+        upkeeps.add(() -> upkeep.onLifetimeChanged(name));
+      } else if (part.leavesDataAlone()
+          && hasTtl(after)
+          && requireNonNull(overlay.row(name)).isInWork()) {
+        upkeeps.add(() -> upkeep.onPositionChanged(name));
+      }
+    }
     long first = log.nextSequence();
     Cancellable handle =
         log.append(append, outcome -> onResult.accept(outcomeOf(outcome, success)));
@@ -379,12 +400,8 @@ public final class StreamWrites {
     if (hasSequence && write.digest() != null) {
       context.localLog().streams().recent().onSequenced(log.nextSequence() - 1, write.digest());
     }
-    if (hasSequence && creates) {
-      upkeep.onCreated(request.name());
-    } else if (hasSequence && request.action() instanceof SetLifetime) {
-      upkeep.onLifetimeChanged(request.name());
-    } else if (hasSequence && mayEndWork) {
-      upkeep.onPositionChanged(request.name());
+    if (hasSequence) {
+      upkeeps.forEach(Runnable::run);
     }
     return handle;
   }
@@ -397,9 +414,10 @@ public final class StreamWrites {
     return hold == Hold.DEFERRED || hold == Hold.PARKED;
   }
 
-  private static boolean isOfPosition(StreamRequest request) {
-    return request.action() instanceof StreamRequest.StoreReader
-        || request.action() instanceof StreamRequest.StoreJob;
+  private static boolean changesOnlyReaders(StreamRequest request) {
+    return request.action() instanceof Commit commit
+        ? commit.writes().stream().allMatch(StreamRequest::leavesDataAlone)
+        : request.leavesDataAlone();
   }
 
   private static boolean hasTtl(@Nullable StreamRow row) {
@@ -423,7 +441,7 @@ public final class StreamWrites {
       return refusal;
     }
     return request.action() instanceof StreamRequest.Cut
-            || (isOfPosition(request) && tableBytes == 0)
+            || (tableBytes == 0 && changesOnlyReaders(request))
             || (request.action() instanceof SetLifetime lifetime && lifetime.ttlSeconds() == null)
         ? headroom.refusalWithinShare(frameBytes)
         : headroom.refusalOfStream(frameBytes, tableBytes);

@@ -363,6 +363,80 @@ class StreamRulesTest {
         .isEqualTo(new StreamOutcome.ReaderStored());
   }
 
+  @Test
+  void aCommitJudgesConditionsAndPositionsByTheStreamsBeforeIt() {
+    send("s", put("a"));
+    Offset first = end("s");
+    send("s", append("b"));
+    Offset second = end("s");
+    int entries = log.size();
+
+    StreamOutcome outcome =
+        commit(
+            to("s", append("c")),
+            to("new", append("x").creating(put(""))),
+            to("s", new StoreReader("one", first, Offset.BEGINNING)),
+            to("s", new StoreReader("two", second, null)),
+            to("s", new StreamRequest.Expect(second)));
+
+    assertThat(((StreamOutcome.Committed) outcome).results()).hasSize(5);
+    assertThat(StreamEntry.frameLength(log.get(entries))).isEqualTo(log.size() - entries);
+    assertThat(List.of(read("s"), read("new"))).containsExactly("abc", "x");
+    assertThat(rows.get("s").readers())
+        .containsExactly(new StreamRow.Reader("one", first), new StreamRow.Reader("two", second));
+  }
+
+  @Test
+  void aRefusedCommitWritesNothingAndNamesEachFailure() {
+    send("s", put("a"));
+    int entries = log.size();
+
+    StreamOutcome outcome =
+        commit(
+            to("new", append("x").creating(put(""))),
+            to("absent", append("x")),
+            to("s", new StreamRequest.Expect(Offset.BEGINNING)));
+
+    assertThat(((StreamOutcome.CommitRefused) outcome).failures())
+        .isEqualTo(
+            Map.of(1, new StreamOutcome.NotFound(), 2, new StreamOutcome.WrongOffset(end("s"))));
+    assertThat(log).hasSize(entries);
+  }
+
+  @Test
+  void aRepeatedCommitBringsNoDeletedStreamBack() {
+    send("stock", put(""));
+    StreamRequest[] writes = {
+      to("order", append("x").creating(put(""))), to("stock", produce("key", 0, 0, "a"))
+    };
+    commit(writes);
+    send("order", new StreamRequest.Delete());
+
+    assertThat(((StreamOutcome.Committed) commit(writes)).isRepeated()).isTrue();
+    assertThat(rows).containsOnlyKeys("stock");
+    assertThat(read("stock")).isEqualTo("a");
+  }
+
+  @Test
+  void aJobsStateOutlastsAStateEntryAndEndsWithAnyPosition() {
+    send("s", put("a"));
+    JobState job = JobState.NONE.byLease(3, 4).deferred(5000, 1).failed(1, true).paused(9000);
+    send("s", new StreamRequest.StoreJob("r, ü", rows.get("s").id(), 0, _ -> job));
+    send("s", new StreamRequest.SetLifetime(60L, null, null)); // writes the whole row
+    assertThat(rows.get("s").job("r, ü")).isEqualTo(job);
+
+    send("s", new StoreReader("r, ü", Offset.BEGINNING, null));
+    assertThat(rows.get("s").job("r, ü")).isEqualTo(JobState.NONE);
+  }
+
+  private StreamOutcome commit(StreamRequest... writes) {
+    return decide(Commit.of(List.of(writes)), null);
+  }
+
+  private static StreamRequest to(String name, Action action) {
+    return new StreamRequest(name, action, null, null);
+  }
+
   private long addedBytes(Action action) {
     var decision = rules().decide(new StreamRequest("s", action, null, null), null);
     return ((StreamRules.Write) decision).addedBytes();
@@ -385,8 +459,11 @@ class StreamRulesTest {
   private StreamOutcome decide(StreamRequest request, OffsetCheck start) {
     return switch (rules().decide(request, start)) {
       case StreamRules.Answer answer -> answer.outcome();
-      case StreamRules.ReadSource(StreamRow source) ->
-          decide(request, OffsetCheck.read(source, request.action(), this::payloadAt));
+      case StreamRules.ReadSource(StreamRow source, int part) -> {
+        OffsetCheck check =
+            OffsetCheck.read(source, request.parts().get(part).action(), this::payloadAt);
+        yield decide(request.withCheck(part, check), check);
+      }
       case StreamRules.Write write -> {
         store(write.frame());
         yield write.outcome();

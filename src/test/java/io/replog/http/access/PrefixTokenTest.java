@@ -135,6 +135,23 @@ class PrefixTokenTest {
         .containsExactly(statuses.split(" ", -1));
     assertThat(streams.requests).hasSize(role.equals("read") ? 1 : 2);
     assertThat(streams.requests).allMatch(request -> request.name().equals("café+/1"));
+
+    streams.requests.clear();
+    String commit =
+        """
+        {"atomic":true,"writes":[
+          {"stream":"café+/1","reader":"r","position":"-1"},
+          {"stream":"other","at":"-1"},
+          {"stream":"café+/1","append":[1]}]}\
+        """;
+    Answer refused =
+        api.send(
+            api.request("/v1/writes", "Authorization", "Bearer " + TOKEN)
+                .POST(BodyPublishers.ofString(commit))
+                .build());
+    assertThat(refused.status()).isEqualTo(403);
+    assertThat((List<?>) refused.json().get("failed")).hasSize(role.equals("read") ? 2 : 1);
+    assertThat(streams.requests).isEmpty();
   }
 
   @ParameterizedTest

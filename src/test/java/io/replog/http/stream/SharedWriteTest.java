@@ -1,5 +1,6 @@
 package io.replog.http.stream;
 
+import java.util.TreeMap;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
@@ -193,6 +194,67 @@ class SharedWriteTest {
       assertThat(statuses(send(standby, body))).containsExactly(504, 400, 421);
       assertThat(streams.requests).hasSize(2);
     }
+  }
+
+  @Test
+  void aCommitIsOneRequestAndARepetitionHasNoOffsets() {
+    var appended = new StreamOutcome.Appended(true, END, false, new Producer("k", 0, 0), 7);
+    streams.answer(new StreamOutcome.Committed(List.of(appended, appended), false));
+    String[] writes = {"{'stream':'s','append':[1],'key':'k'}", "{'stream':'t','at':'-1'}"};
+
+    assertThat(commit(writes).body()).contains(END.toString()).doesNotContain("repeated");
+    assertThat(streams.requests).hasSize(1);
+    assertThat(streams.requests.getFirst().parts().getLast().action())
+        .isEqualTo(new StreamRequest.Expect(Offset.BEGINNING));
+
+    streams.answer(
+        new StreamOutcome.Committed(List.of(appended, new StreamOutcome.Repeated()), true));
+    Answer repeated = commit(writes);
+    assertThat(repeated.json()).containsEntry("repeated", true);
+    assertThat(repeated.body()).doesNotContain("offset");
+    ApiDocument.of(api).assertDeclared("POST", "/v1/writes", repeated);
+    assertThat(statuses(write(writes[1]))).as("outside a commit").containsExactly(400);
+  }
+
+  @Test
+  void aRefusedCommitHasTheStatusOfItsFirstFailureAndNamesEachOne() {
+    streams.answer(
+        new StreamOutcome.CommitRefused(
+            new TreeMap<>(
+                Map.of(1, new StreamOutcome.WrongOffset(END), 2, new StreamOutcome.NotFound()))));
+
+    Answer refused = commit(GOOD, "{'stream':'t','at':'-1'}", "{'stream':'ü','append':[1]}");
+
+    assertThat(refused.status()).isEqualTo(412);
+    assertThat(refused.problem()).isEqualTo("offset-mismatch");
+    assertThat(failed(refused)).containsExactly("1 412", "2 404");
+  }
+
+  @Test
+  void noWriteOfABadCommitReachesTheMaster() {
+    assertThat(failed(commit(GOOD, "{'stream':'t'}", "{'stream':'t','append':[],'at':'-1'}")))
+        .containsExactly("1 400", "2 400");
+    assertThat(commit(GOOD, GOOD).body()).contains("400", "one append for each stream");
+    assertThat(
+            commit("{'stream':'s','append':[1],'key':'a'}", "{'stream':'t','append':[1],'key':'b'}")
+                .body())
+        .contains("400", "only one write");
+    assertThat(commit(Collections.nCopies(101, GOOD).toArray(String[]::new)).body())
+        .contains("400", "at most 100");
+    assertThat(send(api, "{'atomic':'maybe','writes':[" + GOOD + "]}").body())
+        .contains("400", "atomic");
+    assertThat(streams.requests).isEmpty();
+  }
+
+  private static Answer commit(String... writes) {
+    return send(api, "{'atomic':true,'writes':[" + String.join(",", writes) + "]}");
+  }
+
+  private static List<String> failed(Answer answer) {
+    return ((List<?>) answer.json().get("failed"))
+        .stream()
+            .map(one -> ((Map<?, ?>) one).get("index") + " " + ((Map<?, ?>) one).get("status"))
+            .toList();
   }
 
   private StreamRequest.Append append(int index) {

@@ -55,6 +55,8 @@ public enum Hazard {
   SHARED_WRITES,
   /** Workers fail, defer and park jobs, some of which have a TTL. */
   JOBS,
+  /** Clients commit transfers between streams, and the effects of jobs with their positions. */
+  COMMITS,
   /** Outages and pauses that are longer than a TTL, in a {@link MishapRun}. */
   OUTAGES,
   /** Small disks of unequal sizes that streams fill, in a {@link MishapRun}. */

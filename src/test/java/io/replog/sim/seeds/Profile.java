@@ -174,6 +174,14 @@ public record Profile(
   static final Profile JOBS =
       new Profile("jobs", 3, 3, Set.of(FAULTS, STOPS, Hazard.JOBS), Duration.ofSeconds(40));
 
+  /** Has no takeover, each of which would lengthen the TTLs. */
+  static final Profile CALM_JOBS =
+      new Profile("calm-jobs", 1, 2, Set.of(Hazard.JOBS), Duration.ofSeconds(40));
+
+  /** Has the commits of the {@link Swarm} without compaction, so its runs are far shorter. */
+  static final Profile COMMITS =
+      new Profile("commits", 3, 3, Set.of(FAULTS, Hazard.FAILING_DISKS, STOPS, Hazard.COMMITS), LENGTH);
+
   /** Has the lifetimes of the {@link Swarm} without compaction, so its runs are far shorter. */
   static final Profile LIFETIMES =
       new Profile(
@@ -216,7 +224,7 @@ public record Profile(
 
   private static Stream<Profile> known() {
     return Stream.of(
-            List.of(Swarm.PROFILE, LIFETIMES, WATCHES, IMPORTS, SHARED, JOBS),
+            List.of(Swarm.PROFILE, LIFETIMES, WATCHES, IMPORTS, SHARED, JOBS, CALM_JOBS, COMMITS),
             ALL,
             WITH_COMPACTION,
             WITH_ABSENCES,

@@ -1,5 +1,6 @@
 package io.replog.sim.seeds;
 
+import io.replog.sim.streams.TransferClients;
 import io.replog.config.CompactionMode;
 import io.replog.core.Membership;
 import io.replog.node.NodeProbe;
@@ -102,6 +103,7 @@ public final class Simulation {
   private final @Nullable WatchClients watchers;
   private final @Nullable KeyedImports imports;
   private final @Nullable JobClients jobs;
+  private final @Nullable TransferClients transfers;
   private final int clientCount;
   private final boolean steady;
   private long eventLimit;
@@ -234,6 +236,10 @@ public final class Simulation {
         profile.has(Hazard.JOBS)
             ? new JobClients(clock, cluster, invariants.log(), random.split(), streams.counts())
             : null;
+    this.transfers =
+        profile.has(Hazard.COMMITS)
+            ? new TransferClients(clock, cluster, invariants.log(), random.split(), streams.counts())
+            : null;
     trace.note("seed " + seed + " " + profile + " " + shape);
   }
 
@@ -286,6 +292,9 @@ public final class Simulation {
       }
       if (jobs != null) {
         jobs.afterTurn();
+      }
+      if (transfers != null) {
+        transfers.afterTurn(node);
       }
       nemesis.afterTurn(node);
       lookForTakeover(node);
@@ -423,6 +432,9 @@ public final class Simulation {
     }
     if (jobs != null) {
       jobs.start(profile.length());
+    }
+    if (transfers != null) {
+      transfers.start(profile.length());
     }
     until(profile.length().toNanos());
     nemesis.heal();

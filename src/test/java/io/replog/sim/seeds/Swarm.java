@@ -1,5 +1,6 @@
 package io.replog.sim.seeds;
 
+import static io.replog.sim.seeds.Hazard.COMMITS;
 import static io.replog.sim.seeds.Hazard.ABSENCES;
 import static io.replog.sim.seeds.Hazard.ARCHIVE;
 import static io.replog.sim.seeds.Hazard.ARCHIVE_OUTAGES;
@@ -64,7 +65,7 @@ public final class Swarm {
    * this list changes only the runs that draw it.
    */
   private static final List<Hazard> LAST_FEATURES =
-      List.of(LIFETIMES, WATCHES, KEYED_IMPORTS, SHARED_WRITES, JOBS);
+      List.of(LIFETIMES, WATCHES, KEYED_IMPORTS, SHARED_WRITES, JOBS, COMMITS);
 
   static final List<Hazard> FEATURES =
       Stream.concat(FIRST_FEATURES.stream(), LAST_FEATURES.stream()).toList();

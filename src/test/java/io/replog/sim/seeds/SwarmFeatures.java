@@ -1,5 +1,6 @@
 package io.replog.sim.seeds;
 
+import io.replog.sim.streams.TransferInvariants;
 import io.replog.config.CompactionMode;
 import io.replog.core.Entry;
 import io.replog.core.Seat;
@@ -197,7 +198,8 @@ final class SwarmFeatures {
 
   private void noteFeatures(StreamText text) {
     if (text.name().startsWith(LifetimeInvariants.PREFIX)
-        || text.name().startsWith(JobInvariants.PREFIX)) {
+        || text.name().startsWith(JobInvariants.PREFIX)
+ || text.name().startsWith(TransferInvariants.PREFIX)) {
       return;
     }
     Plain stream = model.at(text.entry().sequence()).get(text.name());

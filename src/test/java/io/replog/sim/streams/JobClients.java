@@ -353,29 +353,9 @@ public final class JobClients {
 
   private void write(String name, StreamRequest.Action action) {
     SimNode master = anyLeader();
-    if (master == null) {
-      return;
+    if (master != null) {
+      DirectWrites.send(clock, random, master, new StreamRequest(name, action, null, null), _ -> {});
     }
-    long incarnation = master.incarnation();
-    master
-        .node()
-        .streams()
-        .write(
-            new StreamRequest(name, action, null, null),
-            _ -> {},
-            Runnable::run,
-            () -> {},
-            task ->
-                clock.in(
-                    random.nextLong(20 * MILLI),
-                    "jobs",
-                    "reader",
-                    null,
-                    () -> {
-                      if (master.up() && master.incarnation() == incarnation) {
-                        master.read(task);
-                      }
-                    }));
   }
 
   private Claims claimsOf(SimNode master) {
@@ -390,11 +370,8 @@ public final class JobClients {
                 limits));
   }
 
-  /** Chooses a master that considers itself active, which may be a deposed one. */
   private @Nullable SimNode anyLeader() {
-    List<SimNode> masters =
-        cluster.masters().stream().filter(node -> node.activeEpoch() > 0).toList();
-    return masters.isEmpty() ? null : any(masters);
+    return DirectWrites.anyLeader(cluster, random);
   }
 
   private void later(long atMostMillis, Runnable task) {

@@ -34,6 +34,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine.Command;
 
 /** Tests export and import with unusual files and responses. */
@@ -307,6 +309,46 @@ class BackupCommandsTest {
 
     assertThat(replog("export", "--file", file.toString())).as("%s", err).isZero();
     assertThat(file).content().isEqualTo(lines());
+  }
+
+  /** A load balancer lets one secondary list the streams, and another one name its master. */
+  @ParameterizedTest
+  @CsvSource({
+    "503, MASTER,  MASTER,  1, cannot confirm that s is current",
+    "200, STANDBY, MASTER,  1, 's follows m, which has lost its role'",
+    "200, MASTER,  STANDBY, 1, 's follows m, which has lost its role'",
+    "200, MASTER,  MASTER,  3, 's follows m, which has lost its role'",
+    "200, MASTER,  MASTER,  1, Exported the log up to entry 1"
+  })
+  void aSecondaryExportsOnlyIfTheMasterThatItNamesStillLeads(
+      int pools, String roleBefore, String roleAfter, int epochAfter, String report)
+      throws IOException {
+    exported("a", null);
+    node.answersTo(
+        "/cluster",
+        200,
+        JSON,
+        """
+        {"node":"s","role":"SECONDARY","committedSequence":1,"active":{"node":"m","url":"http://m"}}
+        """);
+    node.answersTo("/v1/streams", 200, JSON, "{\"streams\":[]}");
+    node.answersTo(
+        "/nodes/m/v1/pools",
+        pools,
+        pools == 200 ? JSON : PROBLEM,
+        pools == 200 ? "{\"pools\":[]}" : "{\"type\":\"urn:replog:problem:no-quorum\"}");
+    String master = "{\"node\":\"m\",\"role\":\"%s\",\"epoch\":%d,\"committedSequence\":1}";
+    node.answers(200, JSON, master.formatted(roleBefore, 1));
+    node.answers(200, JSON, master.formatted(roleAfter, epochAfter));
+    node.answersTo("/hash/0", 200, JSON, "{\"hash\":\"" + BEFORE_ALL + "\"}");
+    node.answersTo("/messages", 200, NDJSON, lines());
+
+    boolean isCurrent = report.startsWith("Exported");
+    assertThat(replog("export", "--file", file.toString()))
+        .as("%s", err)
+        .isEqualTo(isCurrent ? 0 : 1);
+    assertThat(err.toString()).contains(report);
+    assertThat(Files.exists(file)).isEqualTo(isCurrent);
   }
 
   @Test

@@ -1,5 +1,6 @@
 package io.replog.cli.backup;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
 import io.replog.cli.terminal.CommandFailedException;
@@ -8,7 +9,10 @@ import io.replog.client.ClientException;
 import io.replog.client.ClusterView;
 import io.replog.client.ProblemException;
 import io.replog.client.ReplogClient;
+import java.net.URI;
+import java.net.URLEncoder;
 import java.time.Duration;
+import java.util.Objects;
 import java.util.concurrent.locks.LockSupport;
 
 /**
@@ -69,22 +73,32 @@ record Freshness(long sequence, ClusterView view) {
   }
 
   /**
-   * A secondary rejects linearizable reads. But it lists streams only once it has applied the
-   * committed sequence that its master has confirmed with a majority. The master's own number
-   * counts too, because a load balancer may give the next request to another secondary.
+   * A secondary rejects linearizable reads, but relays requests to a master by its id. Behind a
+   * load balancer, the secondary that names the master may follow a deposed one. So that master
+   * must itself confirm with a majority that it leads, which it does before it lists its pools.
    */
   private static long askSecondary(ReplogClient client) throws ClientException {
-    var _ = client.findStream(NO_STREAMS, _ -> true);
-    try (ReplogClient confirmed = client.at(client.currentUrl())) {
-      ClusterView view = confirmed.cluster();
-      String master = view.active() == null ? null : view.active().node();
-      if (master == null) {
+    var _ = client.findStream(NO_STREAMS, _ -> true); // waits out a takeover
+    ClusterView view = client.cluster();
+    String master = view.active() == null ? null : view.active().node();
+    if (master == null) {
+      throw new CommandFailedException(
+          "%s knows of no active master%n%s".formatted(view.node(), ADVICE));
+    }
+    String url = client.currentUrl().toString().replaceFirst("/+$", "");
+    try (ReplogClient relay =
+        client.at(URI.create(url + "/nodes/" + URLEncoder.encode(master, UTF_8)))) {
+      ClusterView before = relay.cluster();
+      var _ = relay.pools().list();
+      ClusterView after = relay.cluster();
+      // a standby would have forwarded the request for the pools
+      if (!before.role().equals("MASTER")
+          || !after.role().equals("MASTER")
+          || !Objects.equals(before.epoch(), after.epoch())) {
         throw new CommandFailedException(
-            "%s knows of no active master%n%s".formatted(view.node(), ADVICE));
+            "%s follows %s, which has lost its role%n%s".formatted(view.node(), master, ADVICE));
       }
-      return master.equals(view.node())
-          ? committed(view)
-          : Math.max(committed(view), committed(confirmed.clusterOf(master)));
+      return committed(after);
     }
   }
 

@@ -951,7 +951,7 @@ paths:
       operationId: setLifetime
       summary: Change when a stream expires
       description: >-
-        Needs the role append, and exactly one of Stream-TTL and Stream-Expires-At. A TTL begins anew. A time in the past gets 400.
+        Needs the role append, and exactly one of Stream-TTL and Stream-Expires-At. A TTL begins anew. A TTL of 0 or a time in the past gets 400.
         It works on a closed stream too. Forks keep their own lifetimes.
       parameters:
         - {$ref: "#/components/parameters/StreamName"}

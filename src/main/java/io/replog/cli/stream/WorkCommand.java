@@ -87,8 +87,8 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
       names = "--limit",
       paramLabel = "N",
       description =
-          "The most appends in a page. Above 1, the command must handle all of its input. Default:"
-              + " 1.")
+          "The most appends in a page. An append can have several messages, so the command must"
+              + " always handle all of its input. Default: 1.")
   private int limit = 1;
 
   @Option(

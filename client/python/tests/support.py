@@ -127,7 +127,7 @@ class OnLoop:
     def __getattr__(self, name):
         member = getattr(self.target, "aclose" if name == "close" else name)
         if not callable(member):
-            return member
+            return OnLoop(member, self.loop) if name == "pools" else member
 
         def call(*args, **options):
             result = member(*args, **options)

@@ -8,11 +8,13 @@ _mode = _sys.get_lazy_imports()
 _sys.set_lazy_imports("normal")
 try:
     from ._batches import AsyncProducer, Producer
-    from ._clients import AsyncClient, Client
+    from ._clients import AsyncClient, AsyncPools, Client, Pools
+    from ._commits import Expect, Position, Write
     from ._errors import (
         ClientClosedError,
         DecodeError,
         GoneError,
+        JobLostError,
         LoggedOutError,
         NotFoundError,
         OffsetMismatchError,
@@ -25,12 +27,13 @@ try:
     from ._follow import AsyncFollower, Follower
     from ._history import Append, HistoryPage
     from ._info import StreamDetails, StreamInfo
+    from ._jobs import AsyncJob, Job
     from ._messages import Message
     from ._pages import BEGINNING, NOW, Page
+    from ._pools import Pool, PoolStream, Skipped
     from ._sign import sign_token
     from ._streams import StreamSettings
     from ._watch import AsyncWatcher, Change, Watcher
-    from ._work import Job
 finally:
     _sys.set_lazy_imports(_mode)
 
@@ -40,24 +43,33 @@ __all__ = [
     "Append",
     "AsyncClient",
     "AsyncFollower",
+    "AsyncJob",
+    "AsyncPools",
     "AsyncProducer",
     "AsyncWatcher",
     "Change",
     "Client",
     "ClientClosedError",
     "DecodeError",
+    "Expect",
     "Follower",
     "GoneError",
     "HistoryPage",
     "Job",
+    "JobLostError",
     "LoggedOutError",
     "Message",
     "NotFoundError",
     "OffsetMismatchError",
     "OutcomeUnknownError",
     "Page",
+    "Pool",
+    "PoolStream",
+    "Pools",
+    "Position",
     "Producer",
     "ReplogError",
+    "Skipped",
     "StreamClosedError",
     "StreamDetails",
     "StreamInfo",
@@ -65,5 +77,6 @@ __all__ = [
     "TokenError",
     "UnavailableError",
     "Watcher",
+    "Write",
     "sign_token",
 ]

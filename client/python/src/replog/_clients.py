@@ -14,28 +14,38 @@ from typing import Any, ClassVar, Concatenate, cast
 
 import httpx
 
-from . import _info, _lifetimes, _messages, _streams
+from . import _info, _lifetimes, _messages, _pools, _streams
 from ._batches import WAIT_AFTER_INTERRUPTION, AsyncProducer, Producer
 from ._callers import may_wait_for_senders
 from ._cluster import Cluster, Token
+from ._commits import Writes, commit
 from ._credentials import read_authority, read_token
 from ._errors import ReplogError
 from ._follow import AsyncFollower, Follower, Streams
 from ._history import HistoryPage, Read
+from ._jobs import AsyncJob, Job
 from ._json import Encoder, value_encoder
 from ._pages import Page
 from ._producers import Key
+from ._reports import Pause
 from ._runtime import Asyncio, Blocking, Runtime, finish, iterate
 from ._streams import Create
 from ._ticker import TICK
 from ._transport import Transport
 from ._watch import AsyncWatcher, Watcher
-from ._work import Job, Options, Worker, is_in_handler
+from ._work import Options, Worker, is_in_handler
 
 _LONGEST_GRACE = 1e9  # an infinite end would mean that no drain has begun
 
 
-class _Client:
+class _Calls:
+    """Has the cluster that its methods pass to the coroutines."""
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._cluster = cluster
+
+
+class _Client(_Calls):
     _new_runtime: ClassVar[type[Runtime]]
 
     def __init__(
@@ -69,7 +79,7 @@ class _Client:
         # the process may change its directory before it reads the file again
         read_trust = partial(read_authority, os.path.abspath(ca_file)) if ca_file else httpx.create_ssl_context
         transport = Transport(self._new_runtime(), nodes, authority, read_trust)
-        self._cluster = Cluster(transport, nodes, token, patience, share_requests)
+        super().__init__(Cluster(transport, nodes, token, patience, share_requests))
         if isinstance(encoder, type) and issubclass(encoder, json.JSONEncoder):
             encoder = encoder().default
         self._encoder = cast(Encoder | None, encoder)
@@ -100,8 +110,8 @@ class _Client:
             raise ValueError("grace must be a number of seconds")
         self._end_of_grace = min(self._end_of_grace, time.monotonic() + min(grace, _LONGEST_GRACE))
 
-    async def _work(self, reader: str, prefix: str, handler: Callable[[Job], object], options: Options) -> None:
-        worker = Worker(self._cluster, reader, prefix, handler, options, lambda: self._end_of_grace)
+    async def _work(self, reader: str, prefix: str, handler: Callable[[Any], object], options: Options) -> None:
+        worker = Worker(self._cluster, reader, prefix, handler, options, self._to_json, lambda: self._end_of_grace)
         self._workers.add(key := (os.getpid(), id(worker)))
         try:
             await worker.run()
@@ -109,9 +119,9 @@ class _Client:
             self._workers.discard(key)
 
 
-def _method[**P, T](function: Callable[Concatenate[Cluster, P], T]) -> Callable[Concatenate[_Client, P], T]:
+def _method[**P, T](function: Callable[Concatenate[Cluster, P], T]) -> Callable[Concatenate[_Calls, P], T]:
     @wraps(function)
-    def method(self: _Client, /, *args: P.args, **kwargs: P.kwargs) -> T:
+    def method(self: _Calls, /, *args: P.args, **kwargs: P.kwargs) -> T:
         return function(self._cluster, *args, **kwargs)
 
     return method
@@ -119,9 +129,9 @@ def _method[**P, T](function: Callable[Concatenate[Cluster, P], T]) -> Callable[
 
 def _ending[**P, T](
     function: Callable[Concatenate[Cluster, P], Coroutine[Any, Any, T]],
-) -> Callable[Concatenate[_Client, P], Coroutine[Any, Any, T]]:
+) -> Callable[Concatenate[_Calls, P], Coroutine[Any, Any, T]]:
     @wraps(function)
-    def method(self: _Client, /, *args: P.args, **kwargs: P.kwargs) -> Coroutine[Any, Any, T]:
+    def method(self: _Calls, /, *args: P.args, **kwargs: P.kwargs) -> Coroutine[Any, Any, T]:
         return _streams.after_earlier_tasks(lambda: function(self._cluster, *args, **kwargs))
 
     return method
@@ -129,9 +139,9 @@ def _ending[**P, T](
 
 def _blocking[**P, T](
     function: Callable[Concatenate[Cluster, P], Coroutine[Any, Any, T]],
-) -> Callable[Concatenate[_Client, P], T]:
+) -> Callable[Concatenate[_Calls, P], T]:
     @wraps(function)
-    def method(self: _Client, /, *args: P.args, **kwargs: P.kwargs) -> T:
+    def method(self: _Calls, /, *args: P.args, **kwargs: P.kwargs) -> T:
         return finish(function(self._cluster, *args, **kwargs))
 
     return method
@@ -139,12 +149,34 @@ def _blocking[**P, T](
 
 def _iterating[**P, T](
     function: Callable[Concatenate[Cluster, P], AsyncIterator[T]],
-) -> Callable[Concatenate[_Client, P], Iterator[T]]:
+) -> Callable[Concatenate[_Calls, P], Iterator[T]]:
     @wraps(function)
-    def method(self: _Client, /, *args: P.args, **kwargs: P.kwargs) -> Iterator[T]:
+    def method(self: _Calls, /, *args: P.args, **kwargs: P.kwargs) -> Iterator[T]:
         return iterate(function(self._cluster, *args, **kwargs))
 
     return method
+
+
+class Pools(_Calls):
+    """Shows the pools of workers, and repairs work that is stuck. Only a master or a standby answers."""
+
+    list = _blocking(_pools.list_pools)
+    show = _blocking(_pools.show)
+    retry = _blocking(_pools.retry)
+    retry_stream = _blocking(_pools.retry_stream)
+    skip = _blocking(_pools.skip)
+    forget = _blocking(_pools.forget)
+
+
+class AsyncPools(_Calls):
+    """Like Pools."""
+
+    list = _method(_pools.list_pools)
+    show = _method(_pools.show)
+    retry = _method(_pools.retry)
+    retry_stream = _method(_pools.retry_stream)
+    skip = _method(_pools.skip)
+    forget = _method(_pools.forget)
 
 
 class Client(_Client):
@@ -164,6 +196,10 @@ class Client(_Client):
     cut = _blocking(_streams.cut)
     close_stream = _blocking(_streams.close_stream)
     delete = _blocking(_streams.delete)
+
+    @property
+    def pools(self) -> Pools:
+        return Pools(self._cluster)
 
     def append(
         self,
@@ -200,6 +236,14 @@ class Client(_Client):
         """Like append, for several JSON values. The stream gets all of them or none."""
         content, settings = _streams.encode_all(values, self._to_json), _streams.settings_of(create)
         return finish(_streams.append(self._cluster, name, content, at, key, settings, deadline))
+
+    def commit(self, writes: Writes, *, deadline: float | None = None) -> list[str | None]:
+        """Stores up to 100 writes exactly once, all of them or none. Each stream may have one Write.
+
+        Returns the end of each write's stream. A Position has None, and so has each write if the master recognizes
+        the commit as a repetition. A refusal raises the error of its first failed write, whose `failed` has them all.
+        """
+        return finish(commit(self._cluster, writes, self._to_json, deadline)).offsets
 
     def producer(self, name: str, *, create: Create = False, content_type: str | None = None) -> Producer:
         """Returns a producer, which appends many values to one stream with few requests.
@@ -247,6 +291,8 @@ class Client(_Client):
         limit: int = 1,
         time_limit: float | None = None,
         concurrency: int = 1,
+        max_attempts: int | None = None,
+        pause: Pause | None = None,
     ) -> None:
         """Handles the appends of all streams under a prefix, with the reader's other workers, until `drain`.
 
@@ -256,10 +302,13 @@ class Client(_Client):
         limit: the most appends in a job.
         time_limit: after this time the handler is told to stop, and the job has failed.
         concurrency: the most jobs at once, each of another stream. Above 1, the handler runs on that many threads.
+        max_attempts: the master parks a job that has failed this often, until a retry. By default it parks none.
+        pause: returns the pause after a failed attempt, from its number. By default it doubles from 1 s to 5 min.
         """
         if inspect.iscoroutinefunction(handler):
             raise TypeError("an async handler needs replog.AsyncClient")
-        finish(self._work(reader, prefix, handler, Options(lease, limit, time_limit, concurrency)))
+        options = Options(lease, limit, time_limit, concurrency, max_attempts, pause)
+        finish(self._work(reader, prefix, handler, options))
 
     def drain(self, grace: float = 25) -> None:
         """Makes every `work` of this client claim no more, and return. Does not wait, so a signal handler may call it.
@@ -303,6 +352,10 @@ class AsyncClient(_Client):
     close_stream = _ending(_streams.close_stream)
     delete = _ending(_streams.delete)
 
+    @property
+    def pools(self) -> AsyncPools:
+        return AsyncPools(self._cluster)
+
     async def append(
         self,
         name: str,
@@ -333,6 +386,10 @@ class AsyncClient(_Client):
         content, settings = _streams.encode_all(values, self._to_json), _streams.settings_of(create)
         return await _streams.append(self._cluster, name, content, at, key, settings, deadline)
 
+    async def commit(self, writes: Writes, *, deadline: float | None = None) -> list[str | None]:
+        """Like Client.commit. It takes its turn among the writes to each of its streams."""
+        return (await commit(self._cluster, writes, self._to_json, deadline)).offsets
+
     def producer(self, name: str, *, create: Create = False, content_type: str | None = None) -> AsyncProducer:
         """Like Client.producer."""
         return AsyncProducer(self._cluster, name, create, content_type, self._encoder)
@@ -361,15 +418,17 @@ class AsyncClient(_Client):
         self,
         reader: str,
         prefix: str,
-        handler: Callable[[Job], Awaitable[object]],
+        handler: Callable[[AsyncJob], Awaitable[object]],
         *,
         lease: float = 30,
         limit: int = 1,
         time_limit: float | None = None,
         concurrency: int = 1,
+        max_attempts: int | None = None,
+        pause: Pause | None = None,
     ) -> None:
         """Like Client.work. Each handler runs as a task, which is cancelled if the handler must stop."""
-        await self._work(reader, prefix, handler, Options(lease, limit, time_limit, concurrency))
+        await self._work(reader, prefix, handler, Options(lease, limit, time_limit, concurrency, max_attempts, pause))
 
     def drain(self, grace: float = 25) -> Drain:
         """Like Client.drain. An `await` of the result, outside a handler, waits until every `work` has returned."""

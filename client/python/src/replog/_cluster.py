@@ -3,7 +3,7 @@
 import asyncio
 import math
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Mapping, Sequence
+from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Iterable, Mapping, Sequence
 from contextlib import asynccontextmanager
 from dataclasses import dataclass, field
 from functools import partial
@@ -188,6 +188,20 @@ class Cluster:
                 request.gates.remove(gate)
         finally:
             gate.leave(alarm)
+
+    @asynccontextmanager
+    async def queue_at_all(self, request: Request, names: Iterable[Hashable]) -> AsyncIterator[None]:
+        """Like queue, with a width of 1. It enters all queues before it waits, so no two calls wait for each other."""
+        places = [(self.transport.gate(name, 1), self.runtime.alarm()) for name in set(names)]
+        try:
+            for gate, alarm in [(gate, alarm) for gate, alarm in places if gate.enter(alarm)]:
+                with self.transport.alarm(alarm=alarm):
+                    await self._wait_at(gate, alarm, request)
+            request.gates += [gate for gate, _ in places]
+            yield
+        finally:
+            for gate, alarm in places:
+                gate.leave(alarm)
 
     async def _wait_at(self, gate: Gate, alarm: Alarm, request: Request) -> None:
         arrival, patience = time.monotonic(), max(self.patience, _LEAST_PATIENCE_IN_QUEUE)

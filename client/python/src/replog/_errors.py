@@ -1,5 +1,6 @@
 import traceback
 from collections.abc import Mapping
+from types import MappingProxyType
 from typing import Any
 
 
@@ -8,6 +9,8 @@ class ReplogError(Exception):
 
     stored: int | None = None
     """In a producer's error, how many of its values are surely stored. These are the first ones."""
+    failed: Mapping[int, ReplogError] = MappingProxyType({})
+    """In a commit's refusal, the error of each failed write by its index."""
 
     def __init__(self, text: str, problem: Mapping[str, Any] | None = None, stream: str | None = None) -> None:
         super().__init__(text)
@@ -40,6 +43,10 @@ class OutcomeUnknownError(ReplogError):
 
 class StreamClosedError(ReplogError):
     """409: the stream is closed. It has forgotten its keys, so an earlier call with the same key may be stored."""
+
+
+class JobLostError(ReplogError):
+    """`job.finish` has found the job done by another worker, skipped or deleted. The worker counts no failure."""
 
 
 class DecodeError(ReplogError):
@@ -81,6 +88,11 @@ def named(
 
 def is_from_node(problem: Mapping[str, Any]) -> bool:
     return str(problem.get("type")).startswith("urn:replog:problem:")
+
+
+def says(error: ReplogError, *statuses: int) -> bool:
+    """Returns whether the master has answered with one of these. A proxy knows nothing of leases and positions."""
+    return error.status in statuses and is_from_node(error.problem)
 
 
 def clear_frames(error: BaseException) -> None:

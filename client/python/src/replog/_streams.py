@@ -2,7 +2,7 @@
 
 import asyncio
 import math
-from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
+from collections.abc import Awaitable, Callable, Coroutine, Hashable, Iterable, Mapping
 from contextlib import AbstractAsyncContextManager, nullcontext, suppress
 from functools import partial
 from typing import Any, TypedDict
@@ -293,7 +293,12 @@ def after_earlier_tasks[T](write: Callable[[], Awaitable[T]]) -> Coroutine[Any, 
 
 def turn(cluster: Cluster, name: str, request: Request) -> AbstractAsyncContextManager[None]:
     """Waits for the earlier writes of this event loop to the stream. The calls of threads have no order."""
-    return cluster.queue(request, ("writes to", name), 1) if cluster.runtime.loop() else nullcontext()
+    return cluster.queue(request, writes_to(name), 1) if cluster.runtime.loop() else nullcontext()
+
+
+def writes_to(name: str) -> Hashable:
+    """Returns the name of the queue in which a stream's writes wait."""
+    return "writes to", name
 
 
 async def await_producers(cluster: Cluster, name: str, end: float) -> None:
@@ -399,14 +404,19 @@ async def _create_if_absent(
     return None
 
 
-async def _create(cluster: Cluster, name: str, content_type: str, settings: StreamSettings, request: Request) -> None:
-    caps = {
+def numbers_of(settings: StreamSettings) -> dict[str, str]:
+    """Returns the headers for a stream's TTL and its caps."""
+    given = {
+        "Stream-TTL": settings.get("ttl"),
         "Replog-Max-Appends": settings.get("max_appends"),
         "Replog-Max-Bytes": settings.get("max_bytes"),
         "Replog-Max-Age": settings.get("max_age"),
     }
-    given = {"Stream-TTL": settings.get("ttl"), **caps}
-    numbers = {key: str(math.ceil(value)) for key, value in given.items() if value is not None}
+    return {key: str(math.ceil(value)) for key, value in given.items() if value is not None}
+
+
+async def _create(cluster: Cluster, name: str, content_type: str, settings: StreamSettings, request: Request) -> None:
+    numbers = numbers_of(settings)
     request.headers = {"Content-Type": content_type, **numbers}
     if not request.is_write and not request.limit:  # it comes before an append
         request.write = creation_write(name, content_type, numbers)
@@ -416,7 +426,7 @@ async def _create(cluster: Cluster, name: str, content_type: str, settings: Stre
         is_new = isinstance(response, Result) and response.status_code == 201
     finally:
         cluster.seen.expects_new = is_new
-    if not isinstance(response, Result) and any(cap in numbers and cap not in response.headers for cap in caps):
+    if not isinstance(response, Result) and any(cap not in response.headers for cap in numbers.keys() - {"Stream-TTL"}):
         raise ReplogError(f"{name} exists without its caps: a proxy has dropped their headers", {}, name)
 
 

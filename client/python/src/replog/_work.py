@@ -6,39 +6,28 @@ import threading
 import time
 from collections.abc import Callable
 from contextvars import ContextVar
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from typing import Any, Literal, NamedTuple
 
 import httpx
 
-from ._cluster import Cluster, Request, no_content, pause_after
-from ._errors import LoggedOutError, ReplogError, describe, is_from_node
-from ._json import UNDECODABLE, decode_pages, to_json
+from ._cluster import Cluster, Request, pause_after
+from ._commits import Committed, Position, Writes, commit
+from ._errors import ReplogError, describe, says
+from ._jobs import AsyncJob, Job, Verdict
+from ._json import UNDECODABLE, ToJson, decode_pages
 from ._outages import log
-from ._pages import JSON, Page, page_of, path_of
+from ._pages import page_of, path_of
 from ._places import Ending, Places
+from ._reports import Pause, Reporter
 from ._ticker import TICK, Ticker
-from ._writes import position_write
 
 _CLAIM_WAIT_MS = 2000  # a drain waits for the open claim, so that it can release the page
 _MAX_PAGES = 256
 _TIME_WITH_SINGLE_PAGES = 60
-_PATIENCE_TO_END = 2  # a lease also ends by itself
-_TIME_TO_END = 7
-_MISHAPS_TO_STORE = 5  # after these, the job runs again
 _YIELDS = "the handler is a generator, so a call does not run it; remove its `yield`"
 
 is_in_handler = ContextVar("is_in_handler", default=False)
-
-
-@dataclass(frozen=True)
-class Job(Page):
-    """A page that a worker has claimed."""
-
-    attempt: int
-    """One more than the failed attempts at this page."""
-    stop: threading.Event
-    """Is set when the handler must stop. The asyncio client also cancels the handler."""
 
 
 class Options(NamedTuple):
@@ -46,6 +35,8 @@ class Options(NamedTuple):
     limit: int
     time_limit: float | None
     concurrency: int
+    max_attempts: int | None
+    pause: Pause | None
 
 
 class Worker:
@@ -54,20 +45,23 @@ class Worker:
         cluster: Cluster,
         reader: str,
         prefix: str,
-        handler: Callable[[Job], object],
+        handler: Callable[[Any], object],
         options: Options,
+        encoder: ToJson,
         end_of_grace: Callable[[], float],
     ) -> None:
         if options.time_limit is not None and options.time_limit <= 0:
             raise ValueError(f"time_limit must be above 0, not {options.time_limit}")
-        if not isinstance(options.concurrency, int) or isinstance(options.concurrency, bool):
-            raise TypeError(f"concurrency must be an integer, not {options.concurrency!r}")
-        if options.concurrency < 1:
-            raise ValueError(f"concurrency must be at least 1, not {options.concurrency}")
+        _require_count("concurrency", options.concurrency)
+        if options.max_attempts is not None:
+            _require_count("max_attempts", options.max_attempts)
+        if options.pause is not None and not callable(options.pause):
+            raise TypeError(f"pause must be a function from the attempt to seconds, not {options.pause!r}")
         if inspect.isgeneratorfunction(handler) or inspect.isasyncgenfunction(handler):
             raise TypeError(_YIELDS)
         self.cluster, self.reader, self.prefix, self.handler = cluster, reader, prefix, handler
-        self.lease, self.limit, self.time_limit, self._concurrency = options
+        self.lease, self.limit, self.time_limit, self._concurrency, self._max_attempts, self.pause = options
+        self.encoder = encoder
         self.ticker = Ticker(cluster.transport)
         self.aborted_at = math.inf
         self._end_of_grace = end_of_grace
@@ -89,10 +83,11 @@ class Worker:
         self.aborted_at = min(self.aborted_at, time.monotonic())
 
     async def _claim_until_drained(self) -> None:
+        query: dict[str, str | int] = {"prefix": self.prefix, "lease": round(self.lease * 1000), "limit": self.limit}
         claim = Request(
             "POST",
             f"/v1/claims/{path_of(self.reader)}",
-            {"prefix": self.prefix, "lease": round(self.lease * 1000), "limit": self.limit, "wait": _CLAIM_WAIT_MS},
+            {**query, "wait": _CLAIM_WAIT_MS, "maxAttempts": self._max_attempts},
             timeout=20,
             lane=None,
             is_endless=True,
@@ -133,7 +128,7 @@ class Worker:
                 query = {**claim.query, "pages": min(free, _MAX_PAGES)}
                 return await self.cluster.send(replace(claim, query=query), _many_pages)
             except ReplogError as error:
-                if not _says(error, 400):  # an older master does not know the parameter
+                if not says(error, 400):  # an older master does not know the parameter
                     raise
                 self._claims_many_from = time.monotonic() + _TIME_WITH_SINGLE_PAGES
         return await self.cluster.send(claim, _one_page)
@@ -144,7 +139,8 @@ class _Attempt:
         self._worker = worker
         self._cluster = worker.cluster
         self._claimed = claimed
-        self._path = f"{path_of(worker.reader)}/{path_of(claimed['name'])}"
+        self._report = Reporter(worker.cluster, worker.reader, claimed, worker.pause, worker.end_of_grace)
+        self._verdict = Verdict(self._commit)
         self._stop = threading.Event()
         self._interrupt: Callable[[], object] = lambda: None
         self._stopped_by: Literal["lease", "time limit", "drain"] | None = None
@@ -154,44 +150,74 @@ class _Attempt:
         self._blocked = 0.0  # for how long the renewals could not run, since the last one
         self._cancel_renewal: Callable[[], object] = lambda: None
         self._is_over = False
+        self._is_reporting_wait = False
 
     async def run(self) -> Ending:
         """Runs the handler, and returns the step that reports its result."""
         if self._worker.is_draining():
-            return lambda _: self.end_lease("release")
+            return lambda _: self._report.release()
         if self._claimed["status"] == 404:  # a deleted stream has no lease
             return _nothing
         if self._claimed["status"] != 200:
-            return lambda _: self._fail(self._claimed["detail"])
+            return lambda _: self._report.fail(self._claimed["detail"])
         if cause := self._claimed.get(UNDECODABLE):
-            return lambda _: self._fail(cause)
+            return lambda _: self._report.fail(cause)
         page = page_of(self._claimed)
         if page.skipped:
-            self._warn(f"{page.skipped} appends were gone before a worker got them")
+            self._report.warn(f"{page.skipped} appends were gone before a worker got them")
         if not page.values and not page.data:
-            return self._store
+            return self._report.store
+        kind, verdict = AsyncJob if self._cluster.runtime.loop() else Job, self._verdict
         try:
-            failure = await self._handle(Job(**vars(page), attempt=self._claimed["attempt"], stop=self._stop))
+            failure = await self._handle(
+                kind(**vars(page), attempt=self._claimed["attempt"], stop=self._stop, _verdict=verdict)
+            )
         except BaseException:  # such as KeyboardInterrupt, or the cancellation of the worker
-            await self.end_lease("release")
+            await self._report.release()
             raise
+        return self._ending_after_finish(failure) if verdict.is_done else self._ending(failure)
+
+    def _ending(self, failure: Exception | None) -> Ending:
         if self._stopped_by == "drain":
-            return lambda _: self.end_lease("release")
+            return lambda _: self._report.release()
         if self._stopped_by == "time limit":
-            return lambda _: self._fail("the time limit has ended the work")
+            return lambda _: self._report.fail("the time limit has ended the work")
         if self._stopped_by == "lease":
             return _nothing
         if failure is not None:  # an exception can be false, such as an empty list
-            return lambda _: self._fail(describe(failure), failure)
-        return self._store
+            return lambda _: self._report.fail(describe(failure), failure)
+        # A position would end the job without its writes. The master ignores the failure of a job that is done.
+        if self._verdict.is_finishing:
+            return lambda _: self._report.fail("the handler has not awaited job.finish")
+        if wait := self._verdict.wait:
+            return lambda _: self._report_wait(wait)
+        if self._verdict.is_in_doubt:
+            return lambda _: self._report.fail("the outcome of job.finish is unknown")
+        return self._report.store
 
-    async def end_lease(self, action: str, **members: str) -> None:
+    def _ending_after_finish(self, failure: Exception | None) -> Ending:
+        if conflict := self._verdict.conflict:
+            self._report.warn(f"the position was not stored: {conflict}")
+        if failure is not None and failure is not conflict:
+            self._report.warn(f"the job is done, but its handler has then failed: {describe(failure)}", failure)
+        return self._report.store if self._verdict.needs_position else _nothing
+
+    async def _commit(self, writes: Writes, deadline: float | None) -> Committed:
+        position = Position(self._claimed["name"], self._worker.reader, self._claimed["from"], self._claimed["next"])
+        return await commit(self._cluster, writes, self._worker.encoder, deadline, position)
+
+    async def _report_wait(self, wait: dict[str, object]) -> None:
+        """Renews the lease meanwhile, because the master takes a wait only from a lease that runs."""
+        self._is_reporting_wait = True
+        if self._next_renewal == math.inf:  # the handler's end has cancelled a renewal
+            self._next_renewal = 0
+        self._worker.ticker.add(self._renew_if_due)
         try:
-            end = time.monotonic() + _TIME_TO_END
-            await self._tell({"action": action, **members}, patience=_PATIENCE_TO_END, until=end, outlives_close=True)
-        except ReplogError as error:
-            if not _says(error, 409):  # the lease has ended already
-                self._warn(f"the master did not get the {action}: {error}")
+            await self._report.wait(wait)
+        finally:
+            self._is_reporting_wait = False
+            self._worker.ticker.remove(self._renew_if_due)
+            self._cancel_renewal()
 
     async def _handle(self, job: Job) -> Exception | None:
         before = is_in_handler.set(True)
@@ -206,12 +232,12 @@ class _Attempt:
                 raise error.__cause__ from None
             return error
         finally:
-            self._is_over = True
+            self._is_over = self._verdict.is_over = True
             self._worker.ticker.remove(self._watch)
             self._cancel_renewal()
             self._tick()
-            if self._blocked > self._worker.lease and not self._stopped_by:
-                self._warn(f"the lease has run out, so another worker may get the page{self._blockage()}")
+            if self._blocked > self._worker.lease and not self._stopped_by and not self._verdict.is_done:
+                self._report.warn(f"the lease has run out, so another worker may get the page{self._blockage()}")
         return None
 
     def _watch(self) -> None:
@@ -224,7 +250,13 @@ class _Attempt:
             self._stop_handler("drain", "the worker is interrupted, so the page will run again")
         if now >= self._worker.end_of_grace():
             self._stop_handler("drain", "the grace period is over, so the page will run again")
-        if now >= self._next_renewal and not self._cluster.is_closed and not self._is_over:
+        self._renew_if_due()
+
+    def _needs_lease(self) -> bool:
+        return self._is_reporting_wait or not (self._is_over or self._verdict.is_done)
+
+    def _renew_if_due(self) -> None:
+        if time.monotonic() >= self._next_renewal and not self._cluster.is_closed and self._needs_lease():
             self._next_renewal = math.inf
             self._cancel_renewal = self._cluster.runtime.spawn("replog-lease", self._renew)
 
@@ -245,73 +277,30 @@ class _Attempt:
     async def _renew(self) -> None:
         third = self._worker.lease / 3
         try:
-            await self._tell(
-                {"action": "renew"}, timeout=max(third, 5), is_endless=True, gives_up=lambda: self._is_over
-            )
+            await self._report.renew(timeout=max(third, 5), gives_up=lambda: not self._needs_lease())
             self._blocked = 0
         except ReplogError as error:
-            if _says(error, 409):
+            if not says(error, 409):
+                if self._needs_lease() and not self._cluster.is_closed:
+                    self._report.warn(f"the lease was not renewed: {error}")
+            elif not (self._verdict.is_finishing or self._verdict.is_done):  # job.finish ends the lease too
                 warning = f"the lease is lost, so another worker may get the page{self._blockage()}"
                 return self._stop_handler("lease", warning)
-            if not self._is_over and not self._cluster.is_closed:
-                self._warn(f"the lease was not renewed: {error}")
         self._next_renewal = time.monotonic() + third
 
     def _stop_handler(self, reason: Literal["lease", "time limit", "drain"], warning: str) -> None:
         if not self._is_over and not self._stopped_by:
             self._stopped_by = reason
-            self._warn(warning)
+            self._report.warn("the handler must stop, but its job is done" if self._verdict.is_done else warning)
             self._stop.set()
             self._interrupt()
 
-    async def _store(self, linger: float) -> None:
-        start, position = self._claimed["from"], self._claimed["next"]
-        request = Request(
-            "PUT",
-            f"/v1/readers/{self._path}",
-            headers={"Content-Type": "text/plain", "If-Match": start},
-            body=position.encode(),
-            write=position_write(self._claimed["name"], self._worker.reader, start, position),
-            linger=linger,
-            lane=None,
-            is_endless=True,
-            wraps_token_failure=True,
-            outlives_close=True,
-            gives_up=lambda: time.monotonic() > self._worker.end_of_grace() + _PATIENCE_TO_END,
-        )
-        mishaps = 0
-        while True:
-            try:
-                return await self._cluster.send(request, no_content)
-            except LoggedOutError:
-                raise
-            except ReplogError as error:
-                text = f"the position was not stored: {error}"
-                if _says(error, 400, 404, 410, 412) or request.gives_up() or self._cluster.is_closed:
-                    if error.problem.get("offset") != position:  # or else an earlier try has stored it
-                        self._warn(text)
-                    return
-                is_mishap = self._cluster.is_mishap(error)
-                if is_mishap and (mishaps := mishaps + 1) <= _MISHAPS_TO_STORE:
-                    self._warn(f"{text}; the worker will try again")
-                elif error.status in (401, 403) and not is_mishap:
-                    raise
-                else:  # for example, the master has no room for the position
-                    return await self._fail(text)
-            await self._cluster.transport.pause(pause_after(mishaps))
 
-    async def _fail(self, text: str, cause: Exception | None = None) -> None:
-        self._warn(f"attempt {self._claimed.get('attempt', 1)} has failed: {text}", cause)
-        await self.end_lease("fail", error=text[:1024].encode(errors="replace").decode())
-
-    async def _tell(self, members: dict[str, str], **policy: Any) -> None:
-        body = to_json({**members, "lease": self._claimed["lease"]})
-        path, headers = f"/v1/leases/{self._path}", {"Content-Type": JSON}
-        request = Request("POST", path, {}, headers, body, lane=None, wraps_token_failure=True, **policy)
-        await self._cluster.send(request, no_content)
-
-    def _warn(self, text: str, cause: Exception | None = None) -> None:
-        log.warning("%r: %s", self._claimed["name"], text, exc_info=cause)
+def _require_count(option: str, value: object) -> None:
+    if not isinstance(value, int) or isinstance(value, bool):
+        raise TypeError(f"{option} must be an integer, not {value!r}")
+    if value < 1:
+        raise ValueError(f"{option} must be at least 1, not {value}")
 
 
 async def _nothing(linger: float) -> None:
@@ -330,8 +319,3 @@ def _checked(wire: Any) -> dict[str, Any]:
     if not {"name", "status"} <= (page := dict(wire)).keys():
         raise ValueError("a node sends a page")
     return page
-
-
-def _says(error: ReplogError, *statuses: int) -> bool:
-    """Returns whether the master has answered with one of these. A proxy knows nothing of leases and positions."""
-    return error.status in statuses and is_from_node(error.problem)

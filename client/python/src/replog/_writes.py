@@ -72,8 +72,11 @@ def creation_write(name: str, content_type: str, numbers: Mapping[str, str]) -> 
     """`numbers` has the other headers of the PUT."""
     if len(name) > _MAX_TEXT or not _PLAIN_TYPE.fullmatch(content_type):
         return None
-    settings = {_SETTINGS[header]: int(number) for header, number in numbers.items()}
-    return to_json({"stream": name, "create": {"contentType": content_type, **settings}})
+    return to_json({"stream": name, "create": creation_of(content_type, numbers)})
+
+
+def creation_of(content_type: str, numbers: Mapping[str, str]) -> dict[str, object]:
+    return {"contentType": content_type, **{_SETTINGS[header]: int(number) for header, number in numbers.items()}}
 
 
 def position_write(name: str, reader: str, start: str, position: str) -> bytes:
@@ -81,8 +84,8 @@ def position_write(name: str, reader: str, start: str, position: str) -> bytes:
     return b'{"stream":%b,"reader":%b,"from":%b,"position":%b}' % members
 
 
-def body_of(writes: list[bytes]) -> bytes:
-    return b'{"writes":[%b]}' % b",".join(writes)
+def body_of(writes: list[bytes], is_atomic: bool = False) -> bytes:
+    return b'{%b"writes":[%b]}' % (b'"atomic":true,' if is_atomic else b"", b",".join(writes))
 
 
 def results_of(body: bytes, count: int) -> list[Result]:

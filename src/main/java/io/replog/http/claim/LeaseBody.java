@@ -86,7 +86,7 @@ final class LeaseBody {
 
   private static long time(StrictJsonReader json) {
     try {
-      return Rfc3339.millis("it", json.text());
+      return Rfc3339.millisRoundedUp("it", json.text());
     } catch (IllegalArgumentException e) {
       throw json.invalidValue("is not valid: " + e.getMessage());
     }

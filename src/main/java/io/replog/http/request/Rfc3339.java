@@ -1,6 +1,7 @@
 package io.replog.http.request;
 
 import java.time.DateTimeException;
+import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 
@@ -15,13 +16,22 @@ public final class Rfc3339 {
    * @throws IllegalArgumentException with a message for the client
    */
   public static long millis(String subject, String time) {
+    return Math.max(0, parse(subject, time).toEpochMilli());
+  }
+
+  /** Like {@link #millis}, but rounds up, for what must not happen before its time. */
+  public static long millisRoundedUp(String subject, String time) {
+    return Math.max(0, parse(subject, time).plusNanos(999_999).toEpochMilli());
+  }
+
+  private static Instant parse(String subject, String time) {
     try {
       OffsetDateTime parsed = OffsetDateTime.parse(time.replace(' ', 'T'));
       int yearInUtc = parsed.withOffsetSameInstant(ZoneOffset.UTC).getYear();
       if (Math.max(parsed.getYear(), yearInUtc) > 9999 || parsed.getYear() < 0) {
         throw new DateTimeException("the year must have four digits");
       }
-      return Math.max(0, parsed.toInstant().toEpochMilli());
+      return parsed.toInstant();
     } catch (DateTimeException e) {
       throw new IllegalArgumentException(
           subject

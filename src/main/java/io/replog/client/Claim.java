@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param stream the stream's name
  * @param from the reader's stored position, at which the page begins
- * @param attempt how often the present master has leased this position, from 1
+ * @param attempt 1 more than the failed attempts at this position. The count outlives a takeover,
+ *     and begins anew after a deferral, and after the retry of a parked job
  * @param skipped how many appends the stream had lost before a new reader's first page
  */
 public record Claim(String stream, String from, StreamPage page, long attempt, long skipped) {
@@ -53,6 +54,8 @@ public record Claim(String stream, String from, StreamPage page, long attempt, l
     /**
      * Handles a page, which is not empty. An exception is a failure of the page, and also ends
      * {@link ReplogClient#work}. An interrupt tells the handler to stop.
+     *
+     * @throws Wait to defer or park the job, which ends no work
      */
     Result handle(Claim claim) throws ClientException;
 

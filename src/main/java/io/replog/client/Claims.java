@@ -20,9 +20,11 @@ final class Claims {
 
   private final Retries retries;
   private final String path;
+  private final int maxAttempts;
   private @Nullable Moment refused;
 
-  Claims(Retries retries, String reader, String prefix, Claim.Options options) {
+  Claims(Retries retries, String reader, String prefix, Claim.Options options, int maxAttempts) {
+    this.maxAttempts = maxAttempts;
     this.retries = retries;
     this.path =
         "/v1/claims/%s?prefix=%s&lease=%s&limit=%s&wait=%s"
@@ -36,14 +38,15 @@ final class Claims {
 
   /** Returns at most so many pages, and none if no work has arrived in time. */
   List<JsonPage> next(int pages) throws ClientException {
-    // a claim writes nothing, and the leases of a lost one expire
+    // a claim may be repeated, because the leases of a lost one expire
     return retries.send(Retries.Kind.POLL, node -> claimAt(node, Math.min(pages, MAX_PAGES)));
   }
 
+  /** Each claim names its limit of attempts anew, so that an upgraded master gets it at once. */
   private List<JsonPage> claimAt(Transport node, int pages) throws ClientException {
-    if (pages > 1 && (refused == null || refused.isOlderThan(AFTER_REFUSAL))) {
+    if (maxAttempts > 0 || (pages > 1 && (refused == null || refused.isOlderThan(AFTER_REFUSAL)))) {
       try {
-        return post(node, pages);
+        return post(node, maxAttempts == 0 ? path : path + "&maxAttempts=" + maxAttempts, pages);
       } catch (ProblemException e) {
         if (e.status() != 400) {
           throw e;
@@ -51,13 +54,13 @@ final class Claims {
         refused = Moment.now(); // if the cause is another one, the plain claim reports it
       }
     }
-    return post(node, 1);
+    return post(node, path, 1);
   }
 
-  private List<JsonPage> post(Transport node, int pages) throws ClientException {
+  private List<JsonPage> post(Transport node, String target, int pages) throws ClientException {
     HttpResponse<InputStream> response =
         node.send(
-            node.request(pages == 1 ? path : path + "&pages=" + pages, "application/json")
+            node.request(pages == 1 ? target : target + "&pages=" + pages, "application/json")
                 .POST(HttpRequest.BodyPublishers.noBody()),
             NamedStream.TIMEOUT);
     if (response.statusCode() != 200 && response.statusCode() != 204) {

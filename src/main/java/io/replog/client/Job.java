@@ -13,10 +13,12 @@ import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A {@link Worker}'s work for one claimed page, on one thread. It renews the lease while the
- * handler runs, and then stores the position or reports the failure.
+ * handler runs, and then stores the position, or reports the failure or the {@link Wait}.
  */
 final class Job {
   private final Retries retries;
@@ -63,7 +65,7 @@ final class Job {
             claimed.name(),
             claimed.from(),
             page,
-            requireNonNullElse(claimed.head().number("attempt"), 1L),
+            lease.attempt(),
             requireNonNullElse(claimed.head().number("skipped"), 0L));
     if (page.isEmpty()) {
       if (claim.skipped() > 0) {
@@ -100,6 +102,12 @@ final class Job {
     try {
       result = handle(claim, lease);
       listener.onHandlerEnd(result == Result.DONE_AND_STOP);
+    } catch (Wait wait) {
+      if (thread.stopReason() == null) {
+        listener.onHandlerEnd(false);
+        report(wait, lease);
+        return Result.FAILED;
+      }
     } catch (Throwable e) {
       // a handler that was told to stop may do so by throwing
       if (thread.stopReason() == null || e instanceof Error) {
@@ -200,12 +208,42 @@ final class Job {
     return last instanceof BadAnswerException || Set.of(409, 500, 507).contains(last.status());
   }
 
+  /** If the master has stored the wait after all, it ignores the failure that follows. */
+  private void report(Wait wait, Lease lease) {
+    String notStored = "the job was not " + (wait.isParking() ? "parked: " : "deferred: ");
+    try {
+      if (!lease.endWith(wait)) {
+        handler.onWarning(lease.stream(), notStored + "its lease has ended", null);
+      }
+    } catch (ClientException e) {
+      String text =
+          notStored + textOf(e) + (wait.isParking() ? "; its error: " + wait.getMessage() : "");
+      handler.onWarning(lease.stream(), text, null);
+      if (!thread.isCutShort()) {
+        fail(lease, text);
+      }
+    }
+  }
+
   private void fail(Lease lease, String error) {
     try {
-      lease.fail(error, options.growingPauses() ? null : options.claims().lease());
+      lease.fail(error, pauseAfter(lease));
     } catch (ClientException e) {
       handler.onWarning(lease.stream(), "the failure was not reported: " + textOf(e), null);
     }
+  }
+
+  /** Returns null for the master's growing pauses. */
+  private @Nullable Duration pauseAfter(Lease lease) {
+    LongFunction<Duration> pause = options.pause();
+    if (pause != null) {
+      try {
+        return requireNonNull(pause.apply(lease.attempt()));
+      } catch (RuntimeException e) {
+        handler.onWarning(lease.stream(), "the function for the pause has failed", e);
+      }
+    }
+    return options.growingPauses() ? null : options.claims().lease();
   }
 
   private void release(Lease lease) {

@@ -1,14 +1,17 @@
 package io.replog.client;
 
 import static java.util.Objects.requireNonNull;
+import static java.util.Objects.requireNonNullElse;
+import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.replog.client.Retries.Kind;
 import io.replog.json.JsonValues;
 import java.net.http.HttpRequest;
 import java.time.Duration;
+import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 
-/** The lease of one claimed page, which a {@link Worker} renews, fails or releases. */
+/** The lease of one claimed page, which a {@link Worker} renews and ends. */
 final class Lease {
   /** A lease also ends by itself, so its worker need not wait for a takeover to end it. */
   private static final Duration PATIENCE_TO_END = Duration.ofSeconds(2);
@@ -16,16 +19,21 @@ final class Lease {
   /** The master keeps no more. */
   private static final int MAX_ERROR_CHARS = 1024;
 
+  /** A master of 0.12.0 refuses a longer pause. */
+  private static final Duration SAFE_PAUSE = Duration.ofHours(1);
+
   private final Retries retries;
   private final String reader;
   private final String stream;
   private final String id;
+  private final long attempt;
 
   Lease(Retries retries, String reader, JsonPage claimed) {
     this.retries = retries;
     this.reader = reader;
     this.stream = claimed.name();
     this.id = requireNonNull(claimed.lease());
+    this.attempt = requireNonNullElse(claimed.head().number("attempt"), 1L);
   }
 
   static HttpRequest.Builder request(
@@ -37,6 +45,10 @@ final class Lease {
 
   String stream() {
     return stream;
+  }
+
+  long attempt() {
+    return attempt;
   }
 
   /** Returns false if the lease has ended. */
@@ -54,19 +66,57 @@ final class Lease {
    * @param pause null for the master's growing pauses
    */
   void fail(String error, @Nullable Duration pause) throws ClientException {
-    send(
-        retries.call(Kind.READ, PATIENCE_TO_END),
-        "fail",
+    try {
+      send(
+          retries.call(Kind.READ, PATIENCE_TO_END),
+          "fail",
+          out -> {
+            out.writeStringProperty("error", shortened(error));
+            if (pause != null) {
+              out.writeNumberProperty("pauseMs", millisOf(pause));
+            }
+          });
+    } catch (ProblemException e) {
+      if (e.status() != 400 || pause == null || pause.compareTo(SAFE_PAUSE) <= 0) {
+        throw e;
+      }
+      fail(error, SAFE_PAUSE);
+    }
+  }
+
+  /**
+   * Defers or parks the job, and returns false if the lease has ended. This request outlasts a
+   * takeover, because the job would otherwise run again too early.
+   */
+  boolean endWith(Wait wait) throws ClientException {
+    Instant time = wait.time();
+    Duration delay = wait.duration();
+    return send(
+        retries.call(Kind.READ),
+        wait.isParking() ? "park" : "defer",
         out -> {
-          out.writeStringProperty(
-              "error", error.substring(0, Math.min(error.length(), MAX_ERROR_CHARS)));
-          if (pause != null) {
-            out.writeNumberProperty("pauseMs", pause.toMillis());
+          if (time != null) {
+            out.writeStringProperty("until", time.toString());
+          } else if (delay != null) {
+            out.writeNumberProperty("delayMs", millisOf(delay));
+          } else {
+            out.writeStringProperty("error", shortened(requireNonNull(wait.getMessage())));
+          }
+          if (wait.wakesOnAppend()) {
+            out.writeBooleanProperty("wakeOnAppend", true);
           }
         });
   }
 
-  /** Returns false for 409. These requests write no entry, so they are repeated like reads. */
+  private static String shortened(String error) {
+    return error.substring(0, Math.min(error.length(), MAX_ERROR_CHARS));
+  }
+
+  private static long millisOf(Duration time) {
+    return Math.max(0, MILLISECONDS.convert(time));
+  }
+
+  /** Returns false for 409. The master counts a repetition once, so it is repeated like a read. */
   private boolean send(Retries.Call call, String action, JsonValues.Content details)
       throws ClientException {
     JsonValues.Content members =

@@ -5,6 +5,8 @@ import java.io.InputStream;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.util.List;
+import java.util.Locale;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,7 +14,28 @@ import org.jspecify.annotations.Nullable;
  * This class is thread-safe.
  */
 public final class Pools {
+  /** The stream was deleted, or a worker has moved its reader meanwhile. */
+  private static final Set<Integer> OUTDATED = Set.of(404, 410, 412);
+
   private final Retries retries;
+
+  /** The states whose streams the master lists in pages. */
+  public enum State {
+    /** The last attempt has failed. The job pauses, waits for a worker, or runs again. */
+    FAILING,
+    DEFERRED,
+    PARKED
+  }
+
+  /** Learns what {@link #retryAll} does with each stream. */
+  public interface RetryListener {
+    void onRetried(String stream);
+
+    /** Learns of a 400 or 409. By default this throws, which leaves the further streams alone. */
+    default void onRefused(String stream, ProblemException cause) throws ClientException {
+      throw cause;
+    }
+  }
 
   /** A result, and the master's response from which it was read. */
   public record Answer<T>(T value, String json) {}
@@ -86,7 +109,37 @@ public final class Pools {
 
   /** Returns the backlog of any reader and prefix, also if no worker has ever run. */
   public Answer<Pool> show(String reader, String prefix) throws ClientException {
-    String path = path(reader, prefix);
+    return get(path(reader, prefix));
+  }
+
+  /**
+   * Returns the pool with up to 100 streams of one state, in the order of their names. The master
+   * scans the prefix for each page.
+   *
+   * @param after null for the first page, and then {@link Pool#next} until that is null
+   * @throws ProblemException with status 400 from a master of 0.12.0
+   */
+  public Answer<Pool> show(String reader, String prefix, State state, @Nullable String after)
+      throws ClientException {
+    try {
+      return get(
+          path(reader, prefix)
+              + "&state="
+              + state.name().toLowerCase(Locale.ROOT)
+              + (after == null ? "" : "&after=" + NamedStream.encode(after)));
+    } catch (ProblemException e) {
+      Problem problem = e.problem();
+      if (e.status() != 400 || !String.valueOf(problem.detail()).contains("\"state\"")) {
+        throw e;
+      }
+      String why =
+          "a master of 0.12.0 shows only the first 100 streams of a pool; finish the upgrade";
+      throw new ProblemException(
+          new Problem(400, problem.name(), problem.title(), why, problem.facts()));
+    }
+  }
+
+  private Answer<Pool> get(String path) throws ClientException {
     return retries.send(
         Kind.READ,
         node ->
@@ -97,21 +150,88 @@ public final class Pools {
   }
 
   /**
-   * Ends the pause of a stream that has failed.
+   * Lets the job of one stream run now, whether it is paused, deferred or parked. A parked job gets
+   * all its attempts back.
    *
    * @throws ProblemException with status 412 if the position is no longer {@code from}
    */
   public void retry(String reader, String stream, String from) throws ClientException {
+    retry(reader, stream, from, null);
+  }
+
+  /**
+   * Retries the paused and the parked jobs under a prefix, and no deferred one. Returns their
+   * number. After a failure, the same call goes on with the rest.
+   *
+   * @throws ProblemException with status 400 from a master of 0.12.0 if more than 100 streams fail.
+   *     The first 100 are then retried
+   */
+  public long retryAll(String reader, String prefix) throws ClientException {
+    long[] retried = {0};
+    retryAll(reader, prefix, _ -> retried[0]++);
+    return retried[0];
+  }
+
+  /** Like {@link #retryAll(String, String)}, and reports each stream. */
+  public void retryAll(String reader, String prefix, RetryListener listener)
+      throws ClientException {
+    // in this order, the call also finds a job that gets parked meanwhile
+    for (State state : List.of(State.FAILING, State.PARKED)) {
+      String after = null;
+      do {
+        Pool page;
+        try {
+          page = show(reader, prefix, state, after).value();
+        } catch (ProblemException e) {
+          if (e.status() != 400 || !retryAtOldMaster(reader, prefix, listener)) {
+            throw e;
+          }
+          return;
+        }
+        retryEach(page, "onlyFailed", listener);
+        after = page.next();
+      } while (after != null);
+    }
+  }
+
+  /** Returns whether the one view of a master of 0.12.0 has had all streams that fail. */
+  private boolean retryAtOldMaster(String reader, String prefix, RetryListener listener)
+      throws ClientException {
+    Pool pool = show(reader, prefix).value();
+    retryEach(pool, null, listener);
+    return pool.parked() == 0 && pool.failing() <= pool.behind().size();
+  }
+
+  private void retryEach(Pool page, @Nullable String flag, RetryListener listener)
+      throws ClientException {
+    for (Pool.Behind stream : page.behind()) {
+      if (stream.isHeldBack() && !stream.state().equals("deferred")) {
+        try {
+          retry(page.reader(), stream.name(), stream.from(), flag);
+          listener.onRetried(stream.name());
+        } catch (ProblemException e) {
+          if (e.status() == 400 || e.status() == 409) {
+            listener.onRefused(stream.name(), e);
+          } else if (!OUTDATED.contains(e.status())) {
+            throw e;
+          }
+        }
+      }
+    }
+  }
+
+  private void retry(String reader, String stream, String from, @Nullable String flag)
+      throws ClientException {
     retries.send(
-        Kind.READ, // it writes no entry
-        node -> node.body(node.expect(204, request(node, "retry", reader, stream, from, false))));
+        Kind.READ, // a repetition costs at most one more early attempt
+        node -> node.body(node.expect(204, request(node, "retry", reader, stream, from, flag))));
   }
 
   /**
    * Moves the reader past the next append, or past all that are gone.
    *
    * @throws ProblemException with status 412 if the position is no longer {@code from}; 409 if it
-   *     is the end, or if the next append has not failed alone
+   *     is the end, or if the job is not parked and its next append has not failed alone
    * @throws LostAnswerException if the outcome is unknown; the same call skips nothing more
    */
   public Answer<Skipped> skip(String reader, String stream, String from) throws ClientException {
@@ -130,7 +250,9 @@ public final class Pools {
         Kind.REPEATABLE_WRITE,
         node -> {
           HttpResponse<InputStream> response =
-              node.send(request(node, "skip", reader, stream, from, isForced), NamedStream.TIMEOUT);
+              node.send(
+                  request(node, "skip", reader, stream, from, isForced ? "force" : null),
+                  NamedStream.TIMEOUT);
           if (response.statusCode() != 200) {
             throw node.errorFrom(response);
           }
@@ -145,7 +267,12 @@ public final class Pools {
   }
 
   private static HttpRequest.Builder request(
-      Transport node, String action, String reader, String stream, String from, boolean isForced) {
+      Transport node,
+      String action,
+      String reader,
+      String stream,
+      String from,
+      @Nullable String flag) {
     return Lease.request(
         node,
         reader,
@@ -153,8 +280,8 @@ public final class Pools {
         out -> {
           out.writeStringProperty("action", action);
           out.writeStringProperty("from", from);
-          if (isForced) {
-            out.writeBooleanProperty("force", true);
+          if (flag != null) {
+            out.writeBooleanProperty(flag, true);
           }
         });
   }

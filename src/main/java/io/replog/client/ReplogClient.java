@@ -299,8 +299,9 @@ public final class ReplogClient implements AutoCloseable {
    * Shares the streams whose names begin with a prefix, also future ones, with all other workers of
    * this reader. The handler gets one page at a time, in order within each stream. After an expired
    * lease or a takeover, a page in progress can run again, even at the same time. The call ends
-   * when the handler says so or throws, and fails when its patience ends, after an interrupt, and
-   * after {@link #close}. A {@link #worker} goes on instead, and can be drained.
+   * when the handler says so or throws anything but a {@link Wait}, and fails when its patience
+   * ends, after an interrupt, and after {@link #close}. A {@link #worker} goes on instead, and can
+   * be drained.
    *
    * @throws ProblemException with status 409 or 507 if the master has no room for a position
    */

@@ -5,11 +5,12 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One worker of a pool, from {@link ReplogClient#worker}. It claims a page, renews the lease while
- * the handler runs, and then stores the position or reports the failure.
+ * the handler runs, and then stores the position, or reports the failure or the {@link Wait}.
  *
  * <p>The worker tells a handler to stop by interrupting its thread: if the lease is lost, at the
  * time limit, and after the grace period of {@link #drain}. It waits for that handler, and stores
@@ -38,6 +39,10 @@ public final class Worker {
    * @param waitsForCluster whether the worker waits without limit, also before its first response
    * @param concurrency how many pages the worker handles at once, each of another stream. Above 1,
    *     the handler runs on threads of the worker, and must be thread-safe
+   * @param maxAttempts after so many failed attempts the master parks a job, once its append has
+   *     failed alone; 0 for no limit. It parks none while a node runs 0.12.0
+   * @param pause returns the pause after a failed attempt, whose number begins at 1. It replaces
+   *     {@code growingPauses}; null for none
    */
   public record Options(
       Claim.Options claims,
@@ -45,9 +50,14 @@ public final class Worker {
       boolean growingPauses,
       boolean goesOn,
       boolean waitsForCluster,
-      int concurrency) {
+      int concurrency,
+      int maxAttempts,
+      @Nullable LongFunction<Duration> pause) {
     /** Each page that is handled takes a platform thread. */
     public static final int MAX_CONCURRENCY = 1000;
+
+    /** The master accepts no higher {@link #maxAttempts}. */
+    public static final int MAX_ATTEMPTS = 1_000_000;
 
     /** Has growing pauses and no time limit, goes on, waits, and handles one page at a time. */
     public static final Options DEFAULT =
@@ -61,40 +71,84 @@ public final class Worker {
         throw new IllegalArgumentException(
             "the concurrency must be from 1 to " + MAX_CONCURRENCY + ", not " + concurrency);
       }
+      if (maxAttempts < 0 || maxAttempts > MAX_ATTEMPTS) {
+        throw new IllegalArgumentException(
+            "the attempts must be from 1 to "
+                + MAX_ATTEMPTS
+                + ", or 0 for no limit, not "
+                + maxAttempts);
+      }
     }
 
-    /** Creates options with a concurrency of 1. */
+    /** Creates options with a concurrency of 1, and without a limit of attempts. */
     public Options(
         Claim.Options claims,
         @Nullable Duration timeLimit,
         boolean growingPauses,
         boolean goesOn,
         boolean waitsForCluster) {
-      this(claims, timeLimit, growingPauses, goesOn, waitsForCluster, 1);
+      this(claims, timeLimit, growingPauses, goesOn, waitsForCluster, 1, 0, null);
     }
 
     public Options withConcurrency(int other) {
-      return new Options(claims, timeLimit, growingPauses, goesOn, waitsForCluster, other);
+      return new Options(
+          claims, timeLimit, growingPauses, goesOn, waitsForCluster, other, maxAttempts, pause);
     }
 
     public Options withClaims(Claim.Options other) {
-      return new Options(other, timeLimit, growingPauses, goesOn, waitsForCluster, concurrency);
+      return new Options(
+          other,
+          timeLimit,
+          growingPauses,
+          goesOn,
+          waitsForCluster,
+          concurrency,
+          maxAttempts,
+          pause);
     }
 
     public Options withTimeLimit(@Nullable Duration other) {
-      return new Options(claims, other, growingPauses, goesOn, waitsForCluster, concurrency);
+      return new Options(
+          claims, other, growingPauses, goesOn, waitsForCluster, concurrency, maxAttempts, pause);
     }
 
     public Options withGrowingPauses(boolean other) {
-      return new Options(claims, timeLimit, other, goesOn, waitsForCluster, concurrency);
+      return new Options(
+          claims, timeLimit, other, goesOn, waitsForCluster, concurrency, maxAttempts, pause);
     }
 
     public Options withGoesOn(boolean other) {
-      return new Options(claims, timeLimit, growingPauses, other, waitsForCluster, concurrency);
+      return new Options(
+          claims,
+          timeLimit,
+          growingPauses,
+          other,
+          waitsForCluster,
+          concurrency,
+          maxAttempts,
+          pause);
     }
 
     public Options withWaitsForCluster(boolean other) {
-      return new Options(claims, timeLimit, growingPauses, goesOn, other, concurrency);
+      return new Options(
+          claims, timeLimit, growingPauses, goesOn, other, concurrency, maxAttempts, pause);
+    }
+
+    public Options withMaxAttempts(int other) {
+      return new Options(
+          claims, timeLimit, growingPauses, goesOn, waitsForCluster, concurrency, other, pause);
+    }
+
+    public Options withPause(@Nullable LongFunction<Duration> other) {
+      return new Options(
+          claims,
+          timeLimit,
+          growingPauses,
+          goesOn,
+          waitsForCluster,
+          concurrency,
+          maxAttempts,
+          other);
     }
   }
 
@@ -103,7 +157,7 @@ public final class Worker {
     this.reader = reader;
     this.options = options;
     this.handler = handler;
-    this.claims = new Claims(this.retries, reader, prefix, options.claims());
+    this.claims = new Claims(this.retries, reader, prefix, options.claims(), options.maxAttempts());
   }
 
   /**

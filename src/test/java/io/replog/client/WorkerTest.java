@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.replog.client.Claim.Result;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -367,6 +368,106 @@ class WorkerTest {
 
     node.answers(503, PROBLEM, "{}").answers(200, "text/plain", "7");
     assertThat(client.stream("s", none, new OutageListener() {}).position("r")).isEqualTo("7");
+  }
+
+  @Test
+  void aWaitKeepsThePositionAndEndsNoWork() throws ClientException {
+    var waits =
+        new ArrayList<>(
+            List.of(
+                Wait.until(Instant.parse("2030-01-31T12:00:00Z")),
+                Wait.delay(Duration.ofMinutes(15)).orAppend(),
+                Wait.delay(Duration.ofSeconds(-1)),
+                Wait.park("no item")));
+    waits.forEach(_ -> leases(200, LEASED));
+    leases(200, LEASED).answers(204, JSON, "");
+
+    work(
+        _ -> {
+          if (waits.isEmpty()) {
+            return Result.DONE_AND_STOP;
+          }
+          throw waits.removeFirst();
+        });
+
+    assertThat(leaseRequests())
+        .map(body -> body.replace('"', '\''))
+        .containsExactly(
+            "{'action':'defer','lease':'L','until':'2030-01-31T12:00:00Z'}",
+            "{'action':'defer','lease':'L','delayMs':900000,'wakeOnAppend':true}",
+            "{'action':'defer','lease':'L','delayMs':0}",
+            "{'action':'park','lease':'L','error':'no item'}");
+    assertThat(storedPositions()).isOne();
+    assertThatThrownBy(Wait.park("")::orAppend).isInstanceOf(IllegalStateException.class);
+  }
+
+  @Test
+  void aRefusedWaitIsAFailureWithThatCause() throws ClientException {
+    leases(200, LEASED).answersTo(LEASES, 422, PROBLEM, "{\"detail\":\"s runs 0.12.0\"}");
+    leases(200, LEASED).answers(204, JSON, "");
+
+    worker(
+            Worker.Options.DEFAULT,
+            _ -> {
+              if (leaseRequests().isEmpty()) {
+                throw Wait.park("no item");
+              }
+              return Result.DONE_AND_STOP;
+            })
+        .run();
+
+    String cause = "the job was not parked: s runs 0.12.0; its error: no item";
+    assertThat(warnings).contains(cause);
+    assertThat(leaseRequests().getLast()).contains("\"fail\"", cause);
+  }
+
+  @Test
+  void aHandlerThatWasToldToStopCannotDefer() throws ClientException {
+    leases(200, LEASED);
+    leases(200, LEASED).answers(204, JSON, "");
+
+    worker(
+            Worker.Options.DEFAULT.withTimeLimit(Duration.ofMillis(500)),
+            claim -> {
+              if (leaseRequests().isEmpty()) {
+                claimsSuccessOnceInterrupted(claim);
+                throw Wait.delay(Duration.ofHours(1));
+              }
+              return Result.DONE_AND_STOP;
+            })
+        .run();
+
+    assertThat(leaseRequests()).singleElement().asString().contains("\"fail\"", "time limit");
+  }
+
+  @Test
+  void thePauseFollowsTheAttemptAndABrokenFunctionLeavesTheUsualOne() throws ClientException {
+    leases(200, LEASED + ",\"attempt\":3");
+    leases(200, LEASED + ",\"attempt\":4");
+    leases(200, LEASED + ",\"attempt\":5").answers(204, JSON, "");
+
+    worker(
+            Worker.Options.DEFAULT.withPause(attempt -> Duration.ofSeconds(7 / (4 - attempt))),
+            claim -> claim.attempt() < 5 ? Result.FAILED : Result.DONE_AND_STOP)
+        .run();
+
+    assertThat(leaseRequests().getFirst()).contains("\"pauseMs\":7000");
+    assertThat(leaseRequests().getLast()).contains("\"fail\"").doesNotContain("pauseMs");
+    assertThat(warnings).containsExactly("the function for the pause has failed");
+  }
+
+  @Test
+  void eachClaimNamesTheLimitOfAttemptsAgainAfterAnOldMasterHasRefusedIt() throws ClientException {
+    node.answers(400, PROBLEM, "{}").answers(204, JSON, "");
+    leases(200, LEASED).answers(204, JSON, "");
+
+    worker(Worker.Options.DEFAULT.withMaxAttempts(8), _ -> Result.DONE_AND_STOP).run();
+
+    assertThat(node.requests().subList(0, 3))
+        .map(one -> one.line().contains("maxAttempts=8"))
+        .containsExactly(true, false, true);
+    assertThatThrownBy(() -> Worker.Options.DEFAULT.withMaxAttempts(-1))
+        .isInstanceOf(IllegalArgumentException.class);
   }
 
   private Worker worker(Worker.Options options, Function<Claim, Result> work) {

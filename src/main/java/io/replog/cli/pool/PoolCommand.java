@@ -14,7 +14,9 @@ import io.replog.client.Pools.Answer;
 import io.replog.client.ReplogClient;
 import io.replog.client.StreamPage;
 import io.replog.core.stream.StreamName;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
@@ -64,8 +66,16 @@ public final class PoolCommand extends ReplogCommand {
 
   @Command(
       name = "show",
-      description = "Shows a reader's backlog, and the streams that fail or have waited longest.")
+      description =
+          "Shows a reader's backlog, and the streams that fail, are parked or have waited longest.")
   static final class Show extends PoolSubcommand {
+    /** The names are those of the option's values. */
+    enum State {
+      parked,
+      deferred,
+      failing
+    }
+
     @Parameters(
         arity = "0..1",
         paramLabel = "PREFIX",
@@ -75,18 +85,85 @@ public final class PoolCommand extends ReplogCommand {
     @Option(names = "--reader", required = true, paramLabel = "NAME", description = "The reader.")
     private String reader = "";
 
+    @Option(
+        names = "--state",
+        paramLabel = "parked|deferred|failing",
+        description =
+            "List all streams in this state, by name. JSON then has one document for each 100"
+                + " streams.")
+    private @Nullable State state;
+
     @Override
     void run(ReplogClient client) throws ClientException {
-      Answer<Pool> pool = client.pools().show(reader, prefix);
+      if (state != null) {
+        showAll(client.pools(), Pools.State.valueOf(state.name().toUpperCase(Locale.ROOT)));
+        return;
+      }
+      Answer<Pool> answer = client.pools().show(reader, prefix);
+      Pool pool = answer.value();
       print(
-          pool.json(),
+          answer.json(),
           () -> {
-            PoolText.printTotals(List.of(pool.value()), out());
-            if (pool.value().streams() > 0) {
-              out().println();
-              PoolText.printStreams(pool.value(), out());
-            }
+            printText(pool, pool.behind());
+            printOmitted(pool);
           });
+    }
+
+    private void showAll(Pools pools, Pools.State wanted) throws ClientException {
+      List<Pool.Behind> streams = new ArrayList<>();
+      String after = null;
+      do {
+        Answer<Pool> answer = pools.show(reader, prefix, wanted, after);
+        Pool page = answer.value();
+        print(
+            answer.json(),
+            () -> {
+              streams.addAll(page.behind());
+              if (page.next() == null) {
+                printText(page, streams);
+              }
+            });
+        after = page.next();
+      } while (after != null);
+    }
+
+    private void printText(Pool pool, List<Pool.Behind> streams) {
+      PoolText.printTotals(List.of(pool), out());
+      if (!streams.isEmpty()) {
+        out().println();
+        PoolText.printStreams(streams, out());
+      }
+    }
+
+    private void printOmitted(Pool pool) {
+      long parked = pool.parked() - shown(pool, State.parked);
+      long deferred = pool.deferred() - shown(pool, State.deferred);
+      long others =
+          pool.streams()
+              + pool.parked()
+              + pool.deferred()
+              - pool.behind().size()
+              - parked
+              - deferred;
+      if (others > 0) {
+        out().println("and " + PoolText.count(others, "more stream"));
+      }
+      printOmitted(parked, State.parked);
+      printOmitted(deferred, State.deferred);
+    }
+
+    private void printOmitted(long streams, State omitted) {
+      if (streams > 0) {
+        escapingOut()
+            .printf(
+                "and %s; see: %s%n",
+                PoolText.count(streams, omitted + " stream"),
+                Readers.command("pool show", reader, prefix, "--state=" + omitted));
+      }
+    }
+
+    private static long shown(Pool pool, State wanted) {
+      return pool.behind().stream().filter(one -> one.state().equals(wanted.name())).count();
     }
   }
 

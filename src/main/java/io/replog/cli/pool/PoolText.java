@@ -22,6 +22,9 @@ final class PoolText {
             "APPENDS>",
             "RUNNING>",
             "FAILING>",
+            "DEFERRED>",
+            "PARKED>",
+            "DROPPED>",
             "IDLE WORKERS>",
             "OLDEST>");
     for (Pool pool : pools) {
@@ -32,16 +35,19 @@ final class PoolText {
           pool.appends(),
           pool.running(),
           pool.failing(),
+          pool.deferred(),
+          pool.parked(),
+          pool.dropped(),
           pool.idleWorkers(),
           pool.streams() == 0 ? "-" : time(pool.oldestWait()));
     }
     table.print(out);
   }
 
-  static void printStreams(Pool pool, PrintWriter out) {
+  static void printStreams(List<Pool.Behind> streams, PrintWriter out) {
     Table table =
         new Table("STREAM", "STATE", "LAG>", "WAITS>", "ATTEMPT>", "RETRY IN>", "FROM", "ERROR");
-    for (Pool.Behind stream : pool.behind()) {
+    for (Pool.Behind stream : streams) {
       Duration retryIn = stream.retryIn();
       table.row(
           escapeLineFeeds(stream.name()),
@@ -54,9 +60,6 @@ final class PoolText {
           oneLine(Objects.requireNonNullElse(stream.error(), "-")));
     }
     table.print(out);
-    if (pool.streams() > pool.behind().size()) {
-      out.println("and " + count(pool.streams() - pool.behind().size(), "more stream"));
-    }
   }
 
   static String oneLine(String text) {

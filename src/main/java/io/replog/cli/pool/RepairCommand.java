@@ -10,10 +10,10 @@ import io.replog.cli.terminal.JsonText;
 import io.replog.client.ClientException;
 import io.replog.client.ListedStream;
 import io.replog.client.Pool;
+import io.replog.client.Pools;
 import io.replog.client.ProblemException;
 import io.replog.client.ReplogClient;
 import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -46,7 +46,7 @@ abstract class RepairCommand extends PoolSubcommand {
   private long refused;
 
   /** A stream, the reader's position in it, and its end. */
-  record Place(String name, String position, String end, boolean hasWork) {}
+  record Place(String name, String position, String end, boolean hasWork, boolean isStored) {}
 
   @Override
   final void run(ReplogClient client) throws ClientException {
@@ -96,21 +96,26 @@ abstract class RepairCommand extends PoolSubcommand {
           return !isPrefix(); // a name sorts before all that begin with it
         });
     if (!isFound[0]) {
-      throw new CommandFailedException(
-          escapeLineFeeds(
-              isPrefix()
-                  ? "no stream begins with '%s'".formatted(target)
-                  : "there is no stream '%s'; for a prefix, add --prefix".formatted(target)));
+      throw notFound();
     }
+  }
+
+  final CommandFailedException notFound() {
+    return new CommandFailedException(
+        escapeLineFeeds(
+            isPrefix()
+                ? "no stream begins with '%s'".formatted(target)
+                : "there is no stream '%s'; for a prefix, add --prefix".formatted(target)));
   }
 
   private Place placeIn(ListedStream stream) {
     return stream.readers().stream()
         .filter(one -> one.name().equals(reader))
         .findFirst()
-        .map(one -> new Place(stream.name(), one.offset(), stream.offset(), one.lag() > 0))
+        .map(one -> new Place(stream.name(), one.offset(), stream.offset(), one.lag() > 0, true))
         .orElseGet(
-            () -> new Place(stream.name(), BEGINNING, stream.offset(), stream.appends() > 0));
+            () ->
+                new Place(stream.name(), BEGINNING, stream.offset(), stream.appends() > 0, false));
   }
 
   interface Change {
@@ -118,62 +123,123 @@ abstract class RepairCommand extends PoolSubcommand {
   }
 
   final void change(Place place, Change change) throws ClientException {
-    try {
-      change.make();
-      changed++;
-    } catch (ProblemException e) {
-      int status = e.problem().status();
-      if (status == 400 || status == 409) {
-        refused++;
-        escapingErr().println("replog: " + escapeLineFeeds(place.name()) + ": " + Failure.text(e));
-      } else if (!OUTDATED.contains(status)) {
-        throw e;
-      }
+    if (isAccepted(place, change)) {
+      countChange();
     }
   }
 
-  @Command(name = "retry", description = "Ends the pauses of streams whose work has failed.")
-  static final class Retry extends RepairCommand {
-    /** Set if the pool's view has no room for all streams that fail. */
-    private boolean isEveryStream;
+  final boolean isAccepted(Place place, Change change) throws ClientException {
+    try {
+      change.make();
+      return true;
+    } catch (ProblemException e) {
+      int status = e.problem().status();
+      if (status == 400 || status == 409) {
+        countRefusal(place.name(), e);
+      } else if (!OUTDATED.contains(status)) {
+        throw e;
+      }
+      return false;
+    }
+  }
 
+  final void countChange() {
+    changed++;
+  }
+
+  final void countRefusal(String stream, ProblemException cause) {
+    refused++;
+    escapingErr().println("replog: " + escapeLineFeeds(stream) + ": " + Failure.text(cause));
+  }
+
+  @Command(
+      name = "retry",
+      description =
+          "Lets parked and failing jobs run now. A parked job gets all its attempts back. A"
+              + " deferred job runs only if you name its stream.")
+  static final class Retry extends RepairCommand implements Pools.RetryListener {
     @Override
     void repair(ReplogClient client) throws ClientException {
-      String prefix = isPrefix() ? target : prefixFor(target);
-      Pool pool = client.pools().show(reader, prefix).value();
-      List<Pool.Behind> failing =
-          pool.behind().stream().filter(one -> one.error() != null || isPaused(one)).toList();
-      isEveryStream = pool.failing() > failing.size();
-      List<String> paused =
-          failing.stream().filter(Retry::isPaused).map(Pool.Behind::name).toList();
-      forEachPlace(
-          client,
-          place -> {
-            if (isEveryStream ? place.hasWork() : paused.contains(place.name())) {
-              change(place, () -> client.pools().retry(reader, place.name(), place.position()));
-            }
-          });
+      Pools pools = client.pools();
+      if (!isPrefix()) {
+        forEachPlace(
+            client,
+            place -> {
+              if (isHeldBack(pools)) {
+                change(place, () -> pools.retry(reader, target, place.position()));
+              }
+            });
+      } else if (client.findStream(target, _ -> true) == null) {
+        throw notFound();
+      } else {
+        pools.retryAll(reader, target, this);
+      }
     }
 
-    private static boolean isPaused(Pool.Behind stream) {
-      return stream.retryIn() != null;
+    @Override
+    public void onRetried(String stream) {
+      countChange();
+    }
+
+    @Override
+    public void onRefused(String stream, ProblemException cause) {
+      countRefusal(stream, cause);
+    }
+
+    /** Asks for a state only if the plain view lacks the stream, because 0.12.0 has no other. */
+    private boolean isHeldBack(Pools pools) throws ClientException {
+      Pool pool = pools.show(reader, prefixFor(target)).value();
+      Optional<Pool.Behind> found = targetIn(pool);
+      for (Pools.State state : Pools.State.values()) {
+        if (found.isEmpty() && mayOmit(pool, state)) {
+          found = search(pools, state);
+        }
+      }
+      return found.filter(Pool.Behind::isHeldBack).isPresent();
+    }
+
+    private static boolean mayOmit(Pool pool, Pools.State state) {
+      return switch (state) {
+        case FAILING ->
+            pool.failing()
+                > pool.behind().stream()
+                    .filter(one -> one.error() != null && !one.isParked())
+                    .count();
+        case DEFERRED -> pool.deferred() > 0;
+        case PARKED -> pool.parked() > 0;
+      };
+    }
+
+    private Optional<Pool.Behind> search(Pools pools, Pools.State state) throws ClientException {
+      String after = null;
+      Pool page;
+      do {
+        page = pools.show(reader, prefixFor(target), state, after).value();
+        after = page.next();
+      } while (after != null && after.compareTo(target) < 0);
+      return targetIn(page);
+    }
+
+    private Optional<Pool.Behind> targetIn(Pool pool) {
+      return pool.behind().stream().filter(one -> one.name().equals(target)).findFirst();
     }
 
     @Override
     String summary(long changedStreams) {
       return changedStreams == 0
-          ? "Changed nothing: %s has no pause in %s.".formatted(reader, target)
-          : "Ended %s of %s in %s."
+          ? "Changed nothing: %s has no %s job in %s."
               .formatted(
-                  isEveryStream ? "every pause" : "the pause",
-                  reader,
-                  PoolText.count(changedStreams, "stream"));
+                  reader, isPrefix() ? "paused or parked" : "paused, deferred or parked", target)
+          : "Ended the wait of %s in %s."
+              .formatted(reader, PoolText.count(changedStreams, "stream"));
     }
   }
 
   @Command(
       name = "reset",
-      description = "Moves a reader to the beginning of its streams, or to their end.")
+      description =
+          "Moves a reader to the beginning of its streams, or to their end, and clears its attempts"
+              + " and waits.")
   static final class Reset extends RepairCommand {
     /** The names are those of the option's values. */
     enum Goal {
@@ -188,16 +254,22 @@ abstract class RepairCommand extends PoolSubcommand {
         description = "beginning: do all work again; end: give up all work that waits.")
     private Goal goal = Goal.beginning;
 
+    /** The streams with work whose stored position was the goal already. */
+    private long cleared;
+
     @Override
     void repair(ReplogClient client) throws ClientException {
       forEachPlace(
           client,
           place -> {
             String to = goal == Goal.end ? place.end() : BEGINNING;
+            Change store = () -> client.stream(place.name()).storePosition(reader, to);
             if (goal == Goal.end
                 ? place.hasWork() || (!isAtBeginning(place) && !place.position().equals(to))
                 : !isAtBeginning(place)) {
-              change(place, () -> client.stream(place.name()).storePosition(reader, to));
+              change(place, store);
+            } else if (place.isStored() && place.hasWork() && isAccepted(place, store)) {
+              cleared++; // the master writes nothing if the position has no attempts and no wait
             }
           });
     }
@@ -210,7 +282,11 @@ abstract class RepairCommand extends PoolSubcommand {
     @Override
     String summary(long changedStreams) {
       return "Moved %s to the %s of %s."
-          .formatted(reader, goal, PoolText.count(changedStreams, "stream"));
+              .formatted(reader, goal, PoolText.count(changedStreams, "stream"))
+          + (cleared == 0
+              ? ""
+              : " Cleared any attempts and waits in %s where it was there already."
+                  .formatted(PoolText.count(cleared, "stream")));
     }
   }
 }

@@ -16,7 +16,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 
-/** The lines of {@code replog status} about pools whose work fails, or has waited for long. */
+/**
+ * The lines of {@code replog status} about pools whose work fails, is parked, was dropped, or has
+ * waited for long. A deferred job is no problem.
+ */
 public final class StuckWork {
   private static final Duration LONG_WAIT = Duration.ofMinutes(1);
   private static final int MAX_POOLS = 5;
@@ -37,15 +40,15 @@ public final class StuckWork {
     try {
       List<Pool> stuck =
           pools.list().value().stream()
-              .filter(StuckWork::isStuck)
+              .filter(pool -> isStuck(pool) || pool.parked() > 0 || pool.dropped() > 0)
               .sorted(Comparator.comparing(Pool::oldestWait).reversed())
               .toList();
       for (Pool pool : stuck.subList(0, Math.min(stuck.size(), MAX_POOLS))) {
-        print(pool, pools.show(pool.reader(), pool.prefix()).value().behind(), out);
+        print(pool, pools, out);
       }
       if (stuck.size() > MAX_POOLS) {
         out.printf(
-            "Work is stuck in %s; see: replog pool list%n",
+            "Work is stuck, parked or dropped in %s; see: replog pool list%n",
             PoolText.count(stuck.size() - MAX_POOLS, "more pool"));
       }
       printUnclaimed(pools.unclaimed(), out);
@@ -77,7 +80,46 @@ public final class StuckWork {
         || (pool.streams() > pool.running() && pool.oldestWait().compareTo(LONG_WAIT) >= 0);
   }
 
-  private static void print(Pool pool, List<Pool.Behind> behind, PrintWriter out) {
+  private static void print(Pool pool, Pools pools, PrintWriter out) throws ClientException {
+    List<Pool.Behind> behind = pools.show(pool.reader(), pool.prefix()).value().behind();
+    if (isStuck(pool)) {
+      printStuck(pool, behind, out);
+    }
+    if (pool.parked() > 0) {
+      printParked(pool, behind, out);
+    }
+    if (pool.dropped() > 0) {
+      out.printf(
+          "Work was dropped: an expiry, a deletion, a cap or a cut has taken %s that %s had not"
+              + " finished%n",
+          PoolText.count(pool.dropped(), "append"), PoolText.oneLine(pool.reader()));
+      out.println("  see: " + Readers.command("pool show", pool.reader(), pool.prefix()));
+    }
+  }
+
+  private static void printParked(Pool pool, List<Pool.Behind> behind, PrintWriter out) {
+    String totals =
+        "%s has given up in %s".formatted(pool.reader(), PoolText.count(pool.parked(), "stream"));
+    String cause =
+        behind.stream()
+            .filter(Pool.Behind::isParked)
+            .findFirst()
+            .map(StuckWork::causeOf)
+            .orElse("");
+    String retry = pool.prefix().endsWith("/") ? "pool retry" : "pool retry --prefix";
+    out.println("Work is parked: " + PoolText.oneLine(totals + cause));
+    out.println(
+        "  see: " + Readers.command("pool show", pool.reader(), pool.prefix(), "--state=parked"));
+    out.println(
+        "  after you have fixed the cause: "
+            + Readers.command(retry, pool.reader(), pool.prefix()));
+  }
+
+  private static String causeOf(Pool.Behind stream) {
+    return "; %s, attempt %d: %s".formatted(stream.name(), stream.attempt(), stream.error());
+  }
+
+  private static void printStuck(Pool pool, List<Pool.Behind> behind, PrintWriter out) {
     String totals =
         "%s has %s behind, oldest %s"
             .formatted(
@@ -86,9 +128,9 @@ public final class StuckWork {
                 PoolText.time(pool.oldestWait()));
     String cause =
         behind.stream()
-            .filter(stream -> stream.error() != null)
+            .filter(stream -> stream.error() != null && !stream.isParked())
             .findFirst()
-            .map(one -> "; %s, attempt %d: %s".formatted(one.name(), one.attempt(), one.error()))
+            .map(StuckWork::causeOf)
             .orElse(pool.running() + pool.idleWorkers() == 0 ? "; no worker runs" : "");
     out.println("Work is stuck: " + PoolText.oneLine(totals + cause));
     out.println("  see: " + Readers.command("pool show", pool.reader(), pool.prefix()));

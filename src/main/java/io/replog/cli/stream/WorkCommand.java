@@ -44,7 +44,7 @@ import picocli.CommandLine.Parameters;
       "  REPLOG_STREAM           the name of the stream",
       "  REPLOG_STREAM_FROM      the offset before the page",
       "  REPLOG_STREAM_NEXT      the offset after the page",
-      "  REPLOG_STREAM_ATTEMPT   1, or more for a page that has returned"
+      "  REPLOG_STREAM_ATTEMPT   1, or more for a page that has failed before"
     })
 final class WorkCommand extends ReplogCommand implements Claim.Handler {
   private static final SettingType<Duration> LEASE =
@@ -113,6 +113,14 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
   private boolean hasBackoff;
 
   @Option(
+      names = "--max-attempts",
+      paramLabel = "N",
+      description =
+          "Park a job that has failed this often. It then holds back its stream, until 'replog pool"
+              + " retry' or 'replog pool skip'. Default: no limit.")
+  private @Nullable Integer maxAttempts;
+
+  @Option(
       names = "--grace",
       paramLabel = "TIME",
       description =
@@ -133,11 +141,15 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
     if (concurrency < 1 || concurrency > Worker.Options.MAX_CONCURRENCY) {
       throw usageError("--concurrency must be from 1 to " + Worker.Options.MAX_CONCURRENCY);
     }
+    if (maxAttempts != null && (maxAttempts < 1 || maxAttempts > Worker.Options.MAX_ATTEMPTS)) {
+      throw usageError("--max-attempts must be from 1 to " + Worker.Options.MAX_ATTEMPTS);
+    }
     Worker.Options options =
         Worker.Options.DEFAULT
             .withClaims(new Claim.Options(LEASE.require("--lease", lease), limit, node.failover()))
             .withTimeLimit(timeLimit == null ? null : TIME_LIMIT.require("--time-limit", timeLimit))
             .withGrowingPauses(hasBackoff)
+            .withMaxAttempts(Objects.requireNonNullElse(maxAttempts, 0))
             .withConcurrency(concurrency);
     Duration gracePeriod = GRACE.require("--grace", grace);
     try (witness;
@@ -255,8 +267,14 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
         error.isEmpty() ? "exit code " + exitCode : error + " (exit code " + exitCode + ")");
     warn(
         claim.stream(),
-        "attempt %d exited with %d; the page returns after %s"
-            .formatted(claim.attempt(), exitCode, hasBackoff ? "a pause" : "its lease"));
+        "attempt %d exited with %d; the page returns after %s%s"
+            .formatted(
+                claim.attempt(),
+                exitCode,
+                hasBackoff ? "a pause" : "its lease",
+                maxAttempts != null && claim.attempt() >= maxAttempts
+                    ? ", unless the master parks it now"
+                    : ""));
     return Claim.Result.FAILED;
   }
 

@@ -86,15 +86,53 @@ class PoolCommandTest {
   }
 
   @Test
-  void aRetryReachesFailingStreamsBeyondTheView() {
+  void aRetryAtAnOldMasterSaysThatItHasMissedTheStreamsBeyondTheView() {
     hasPools(FAILING)
-        .answersTo("/v1/pools/r", 200, JSON, FAILING.replace("\"failing\":1", "\"failing\":2"))
         .answersTo("/v1/streams", 200, JSON, streams("o/7", "o/8"))
-        .answers(204, JSON, "")
+        .answers(400, PROBLEM, "{\"detail\":\"unknown parameter \\\"state\\\"\"}")
+        .answers(200, JSON, FAILING.replace("\"failing\":1", "\"failing\":2"))
         .answers(204, JSON, "");
 
-    assertThat(replog(0, "pool retry o/ --reader r --output json")).contains("\"changed\":2");
-    assertThat(node.requests().getLast().line()).isEqualTo("POST /v1/leases/r/o/8");
+    assertThat(replog(1, "pool retry o/ --reader r")).contains("in 1 stream.", "master of 0.12.0");
+    assertThat(node.requests().getLast().body()).contains("retry").doesNotContain("onlyFailed");
+  }
+
+  @Test
+  void aRetryGoesOnAfterAStreamThatHasMovedOrRefuses() {
+    String parked = FAILING.replace("\"state\":\"failing\"", "\"state\":\"parked\"");
+    hasPools(FAILING)
+        .answersTo("/v1/streams", 200, JSON, streams("o/7"))
+        .answers(200, JSON, FAILING.replace("\"streams\"", "\"next\":\"o/7\",\"streams\""))
+        .answers(412, PROBLEM, "{}")
+        .answers(200, JSON, FAILING.replace("o/7", "o/8"))
+        .answers(409, PROBLEM, "{\"title\":\"Refused\"}")
+        .answers(200, JSON, parked.replace("o/7", "o/9"))
+        .answers(204, JSON, "");
+
+    assertThat(replog(1, "pool retry o/ --reader r --output json"))
+        .contains("o/8: Refused", "\"changed\":1", "\"refused\":1");
+    assertThat(node.requests().getLast().body()).contains("\"onlyFailed\":true");
+  }
+
+  @Test
+  void statusNamesParkedAndDroppedWorkButNoDeferredJob() {
+    String pool = "{\"reader\":\"r\",\"prefix\":\"o\",\"deferred\":9,\"parked\":%d,\"dropped\":%d}";
+    hasPools(pool.formatted(0, 0));
+    assertThat(status("MASTER")).doesNotContain("Work");
+
+    hasPools(pool.formatted(2, 3)).answersTo("/v1/pools/r", 200, JSON, pool.formatted(2, 3));
+    assertThat(status("MASTER"))
+        .contains(
+            "Work is parked: r has given up in 2 streams",
+            "replog pool show --reader=r --state=parked o",
+            "replog pool retry --prefix --reader=r o",
+            "has taken 3 appends that r had not finished")
+        .doesNotContain("stuck");
+  }
+
+  @Test
+  void aWorkerNeedsAtLeastOneAttempt() {
+    assertThat(replog(2, "stream work o/ --reader r --max-attempts 0 cat")).contains("from 1 to");
   }
 
   @Test

@@ -237,8 +237,14 @@ final class Pool {
     return new PoolView.Details(requireNonNull(totals()), behind, null);
   }
 
-  /** Returns the view with what a {@link Search} has found. */
-  PoolView.Details details(List<String> found, StreamApi streams, Leases leases) {
+  /** Returns the view with what a {@link Search} has found, and the failures that no row has. */
+  PoolView.Details details(
+      PoolView.Filter filter, List<String> inRows, StreamApi streams, Leases leases) {
+    Stream<String> inMemory =
+        failingInMemory.stream()
+            .filter(name -> filter.state() == State.FAILING && name.compareTo(filter.after()) > 0)
+            .filter(name -> timetable.cutoff().judge(reader, streams.row(name)).isBacklog());
+    List<String> found = Stream.concat(inRows.stream(), inMemory).distinct().sorted().toList();
     return new PoolView.Details(
         requireNonNull(totals()),
         describe(found.stream(), streams, leases).toList(),

@@ -109,7 +109,8 @@ final class Pools implements Iterable<Pool> {
     if (filter == null) {
       pool.viewers.add(onOutcome);
     } else {
-      pool.searches.add(new Search(reader, filter, found -> onOutcome.accept(page(pool, found))));
+      pool.searches.add(
+          new Search(reader, filter, found -> onOutcome.accept(page(pool, filter, found))));
     }
     scanIfNeeded(pool);
     show(pool);
@@ -295,9 +296,9 @@ final class Pools implements Iterable<Pool> {
     scheduleRelease(pool);
   }
 
-  private PoolView.Outcome page(Pool pool, List<String> found) {
+  private PoolView.Outcome page(Pool pool, PoolView.Filter filter, List<String> found) {
     return pools.contains(pool) && pool.totals() != null
-        ? pool.details(found, node.streams(), leases)
+        ? pool.details(filter, found, node.streams(), leases)
         : node.role() == NodeRole.MASTER ? tooMany() : new Claim.NotMaster();
   }
 

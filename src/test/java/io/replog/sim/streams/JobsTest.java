@@ -217,6 +217,29 @@ class JobsTest {
     }
   }
 
+  @Test
+  void theListOfFailingStreamsHasThoseWhoseAttemptsAreOnlyInMemory() {
+    begin();
+    create("o/a", null);
+    for (int i = 0; i < StreamRequest.StoreReader.MAX_READERS; i++) {
+      var position = new StreamRequest.StoreReader("other" + i, row("o/a").end(), null);
+      write(new StreamRequest("o/a", position, null, null));
+    }
+    create("o/b", null);
+    for (int i = 0; i < 2; i++) {
+      act(next(), lease -> new LeaseAction.Fail(lease, "no item", HOUR));
+    }
+
+    assertThat(failingAfter("")).containsExactly("o/a", "o/b");
+    assertThat(failingAfter("o/a")).containsExactly("o/b");
+  }
+
+  private List<String> failingAfter(String name) {
+    var filter = new PoolView.Filter(PoolView.State.FAILING, name);
+    PoolView.Outcome outcome = scenario.answer(done -> claims.view("reader", "o/", filter, done));
+    return ((PoolView.Details) outcome).behind().stream().map(one -> one.row().name()).toList();
+  }
+
   private void begin() {
     scenario.start();
     useActiveMaster();

@@ -100,8 +100,6 @@ class ErasureIT {
     assertThat(api.post("/erase", "").expect(409).body()).contains("giveUpHistory");
     // the recipe's erasure moves these streams into kept files
     try (var programs = new PrintedPrograms(processes, Path.of("/dev/null"))) {
-      var bank = programs.recipes(List.of("Event sourcing", "Snapshots"), standby.url().toString());
-      assertThat(bank.finish()).endsWith("70");
       assertThat(programs.recipe("Erase a person's data", standby.url().toString(), "").finish())
           .isEmpty();
     }

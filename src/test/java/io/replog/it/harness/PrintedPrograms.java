@@ -71,30 +71,27 @@ public final class PrintedPrograms implements AutoCloseable {
         .toList();
   }
 
-  /** Starts a program of {@code docs/use/recipes.md} against a URL, after a shell's commands. */
-  public Program recipe(String heading, String url, String setup) throws IOException {
-    return javaScript("use/recipes.md", List.of(heading), url, setup);
+  /** Replaces a text that a printed program must have exactly once. */
+  public static String replaced(String source, String old, String replacement) {
+    assertThat(source).containsOnlyOnce(old);
+    return source.replace(old, replacement);
   }
 
-  /** Starts several recipes as one program. */
-  public Program recipes(List<String> headings, String url) throws IOException {
-    return javaScript("use/recipes.md", headings, url, "");
+  /** Starts a program of {@code docs/use/recipes.md} against a URL, after a shell's commands. */
+  public Program recipe(String heading, String url, String setup) throws IOException {
+    return javaScript("use/recipes.md", heading, url, setup);
   }
 
   /** Starts a program of {@code docs/use/workers.md} in the same way. */
   public Program worker(String heading, String url, String setup) throws IOException {
-    return javaScript("use/workers.md", List.of(heading), url, setup);
+    return javaScript("use/workers.md", heading, url, setup);
   }
 
-  private Program javaScript(String page, List<String> headings, String url, String setup)
+  private Program javaScript(String page, String heading, String url, String setup)
       throws IOException {
-    List<String> source = new ArrayList<>();
-    for (String heading : headings) {
-      source.addAll(blocks(page, heading, "js"));
-    }
     return start(
         "recipe.mjs",
-        String.join("\n", source),
+        String.join("\n", blocks(page, heading, "js")),
         "%s REPLOG_URL=%s exec node recipe.mjs".formatted(setup, url));
   }
 

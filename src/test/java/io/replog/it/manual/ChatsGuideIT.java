@@ -1,6 +1,7 @@
 package io.replog.it.manual;
 
 import static io.replog.it.harness.PrintedPrograms.blocks;
+import static io.replog.it.harness.PrintedPrograms.replaced;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
@@ -353,11 +354,6 @@ class ChatsGuideIT {
 
   private static String printed(String heading, String language, int index) throws IOException {
     return blocks(GUIDE, heading, language).get(index);
-  }
-
-  private static String replaced(String source, String old, String replacement) {
-    assertThat(source).containsOnlyOnce(old);
-    return source.replace(old, replacement);
   }
 
   private void ask(String text) {

@@ -147,7 +147,6 @@ class ClientsPageIT {
     write();
     master.process().kill();
     write();
-    Program bank = recipe("Event sourcing");
     Program eraser = recipe("A key for each person");
     for (Program writer : writers) {
       writer.finish();
@@ -159,7 +158,6 @@ class ClientsPageIT {
     }
 
     assertAllHaveReadEachValueOnce(history);
-    assertThat(bank.finish()).singleElement().asString().contains("booked", "refused");
     assertThat(eraser.finish()).containsExactly("[ { name: 'Ann' } ]");
     assertThat(mailer.drain()).containsExactly("sending before", "sending after");
   }

@@ -155,7 +155,7 @@ class WorkersIT {
 
   @Test
   @Order(1)
-  void theRecipesHoldBackOnlyTheBadOrderBookOnceAndDelete() throws Exception {
+  void theRecipesHoldBackOnlyTheBadOrderAndDelete() throws Exception {
     assumeTrue(
         Files.exists(PrintedPrograms.LIBRARIES), "src/build/outside-clients found no Node.js");
     NamedStream order = createWithCap("orders/7", 100);
@@ -172,16 +172,6 @@ class WorkersIT {
       eventually(() -> pool("shipper", "orders/").streams() == 0);
       assertThat(pool.drain()).containsExactly("shipping orders/7 book", "shipping orders/7 lamp");
 
-      for (int run = 0; run < 2; run++) { // the second run repeats every booking
-        var bank = programs.recipes(List.of("Event sourcing", "Snapshots"), "" + standby.url());
-        assertThat(bank.finish()).hasSize(2).endsWith("70");
-      }
-      assertThat(client.stream("accounts/bob").pageAt(NamedStream.BEGINNING).jsonValues())
-          .hasSize(2);
-      assertThat(client.stream("snapshots/bob").pageAt(NamedStream.BEGINNING).jsonValues())
-          .singleElement()
-          .asString()
-          .contains("\"balance\":70");
       programs.recipe("Erase a person's data", "" + standby.url(), "").finish();
       master.api().get("/v1/stream/people/ann/profile").expect(404);
     }

@@ -79,6 +79,19 @@ export class Appends {
     return this.inQueue(name, signal, write);
   }
 
+  /** Like {@link inTurn}, for a write to several streams. It enters all their queues before it waits, so no two writes wait for each other. */
+  async inTurns<T>(names: string[], signal: AbortSignal | undefined, write: (call: Call) => Promise<T>): Promise<T> {
+    let leave = () => {};
+    const end = new Promise<void>((resolve) => (leave = resolve));
+    const enter = (name: string) => new Promise<Call>((admit, refuse) => void this.inTurn(name, signal, (call) => (admit(call), end)).catch(refuse));
+    try {
+      const calls = await Promise.all(Array.from(new Set(names), enter));
+      return await write({ ...(calls.find(({ turn }) => turn?.outage) ?? calls[0]), stream: undefined });
+    } finally {
+      leave();
+    }
+  }
+
   /** Like {@link inTurn}, but later values of a producer may still join an earlier batch. The write gets the rules for its requests. */
   inQueue<T>(name: string, signal: AbortSignal | undefined, write: (call: Call) => Promise<T>, onPassed?: () => void): Promise<T> {
     return this.#cluster.limit(name, signal, (limited) => this.#inQueue(name, limited, write, onPassed));
@@ -148,6 +161,11 @@ export class Appends {
       if (at && isDuplicate) return keyId ? at : this.#offsetAfterAppend(name, at, call.signal);
       return offset;
     });
+  }
+
+  /** Returns a random key, which the master may forget once the client repeats its call no more. */
+  drawKey(): string {
+    return this.#producer.drawId();
   }
 
   continuityOf(name: string): Continuity {

@@ -1,21 +1,24 @@
 import { Appends, type CreatingOptions } from "./appends.js";
 import { Producer, type ProducerOptions } from "./batches.js";
 import { type Call, Cluster } from "./cluster.js";
+import { type Write, commit, listOf } from "./commits.js";
 import { type ForkOptions, SETTINGS, type StreamSettings, createStream, forkStream, settingsOf } from "./creation.js";
 import { OutcomeUnknownError, isRefusal } from "./errors.js";
 import { type FollowOptions, Follower } from "./follow.js";
 import { type HistoryPage, type LastOptions, type LimitOptions, readHistory } from "./history.js";
 import { randomId } from "./ids.js";
 import { type StreamDetails, type StreamInfo, type WireInfo, info, infoOf } from "./info.js";
+import type { ClaimedJob } from "./jobs.js";
 import { type KeepOptions, type LifetimeOptions, changeLifetime, lifetimeOf } from "./lifetimes.js";
 import { type CallOptions, type ClientOptions, known, signalOf } from "./options.js";
 import { type Answer, documentOf, requireNoContent } from "./outcomes.js";
 import { BEGINNING, NOW, type Page, atOf, offsetOf, pathOf } from "./pages.js";
+import { Pools } from "./pools.js";
 import { type Message, read, readMessages } from "./reads.js";
 import { Repetitions } from "./repetitions.js";
 import { JSON_TYPE, encode, encodeAll, kindOf } from "./values.js";
 import { type WatchOptions, Watcher } from "./watch.js";
-import { type Job, type WorkOptions, work } from "./work.js";
+import { type WorkOptions, work } from "./work.js";
 
 export interface CreateOptions extends CallOptions, StreamSettings {}
 
@@ -30,6 +33,8 @@ export interface MessageOptions extends CallOptions {
 
 /** The client of one cluster. The writes to one stream run in the order of their calls, also without await. */
 export class Client {
+  /** Shows the pools of workers, and repairs work that is stuck. */
+  readonly pools: Pools;
   readonly #cluster: Cluster;
   readonly #appends: Appends;
   #endOfGrace = Infinity;
@@ -37,6 +42,7 @@ export class Client {
   constructor(options: ClientOptions = {}) {
     this.#cluster = new Cluster(known("the client", options, "urls", "url", "token", "patienceMs", "fetch", "shareRequests", "onWarning"));
     this.#appends = new Appends(this.#cluster);
+    this.pools = new Pools(this.#cluster);
   }
 
   /** The node that gets the next call: the one that has served a call last, unless it has been silent since. */
@@ -66,6 +72,16 @@ export class Client {
   /** Like {@link append}, for several JSON values. The stream gets all of them or none. */
   async appendAll(name: string, values: Iterable<unknown>, options: Omit<CreatingOptions, "contentType"> = {}): Promise<string> {
     return this.#appends.append(name, encodeAll(name, values), known("appendAll", options, "at", "key", "create", "signal"));
+  }
+
+  /**
+   * Stores up to 100 writes exactly once, all of them or none. Each stream may have one append. Returns the end of each write's stream;
+   * a position has none, and no write has one if the master recognizes the commit as a repetition.
+   * A refusal throws the error of its first failed write, whose `failed` has them all.
+   */
+  async commit(writes: Iterable<Write>, options: CallOptions = {}): Promise<(string | undefined)[]> {
+    const signal = signalOf("commit", options);
+    return (await commit(this.#cluster, this.#appends, listOf(writes), signal)).offsets;
   }
 
   /** Returns a producer, which appends many values to one stream with few requests. Close it, or its last values may be lost. */
@@ -168,9 +184,9 @@ export class Client {
    * Handles the appends of all streams under a prefix, with the reader's other workers, until {@link drain}.
    * If the handler throws, only its stream waits, and the job comes again after a pause.
    */
-  async work<T = unknown>(reader: string, prefix: string, handler: (job: Job<T>) => unknown, options: WorkOptions = {}): Promise<void> {
-    const { leaseMs = 30_000 } = known("work", options, "concurrency", "leaseMs", "limit", "timeLimitMs", "signal");
-    return work({ ...options, cluster: this.#cluster, reader, prefix, handler, leaseMs, endOfGrace: () => this.#endOfGrace });
+  async work<T = unknown>(reader: string, prefix: string, handler: (job: ClaimedJob<T>) => unknown, options: WorkOptions = {}): Promise<void> {
+    const { leaseMs = 30_000 } = known("work", options, "concurrency", "leaseMs", "limit", "maxAttempts", "pauseMs", "timeLimitMs", "signal");
+    return work({ ...options, cluster: this.#cluster, appends: this.#appends, reader, prefix, handler, leaseMs, endOfGrace: () => this.#endOfGrace });
   }
 
   /**

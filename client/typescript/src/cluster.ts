@@ -43,7 +43,7 @@ export interface Call {
   /** Runs before the client forgets a stream because of a 404. */
   beforeForgetting?: () => void;
   /** Returns the body for the attempt after a failure. */
-  bodyAfter?: (error: ReplogError) => string;
+  bodyAfter?: (error: ReplogError, isInDoubt: boolean) => string;
   /** The client drops a longer body, and sets `isTooLong`. */
   mostBytes?: number;
   /** The longest silence. */
@@ -187,7 +187,7 @@ export class Cluster {
       if (hasRenewed) continue;
       const now = performance.now();
       const began = (request.began = Math.min(request.began, now));
-      request.body = request.bodyAfter?.(result.error) ?? request.body;
+      request.body = request.bodyAfter?.(result.error, request.isInDoubt === true) ?? request.body;
       this.#hasReachedNode ||= result.wasSent;
       if (result.wasSent || result.isUntrusted || !cause?.status) cause = result.error; // a refusal says more than another node's absence
       // A runtime reads its authorities once, so only a restart helps. Even a follower or a worker ends.

@@ -28,9 +28,7 @@ export const SETTINGS = ["contentType", "ttlMs", "maxAppends", "maxBytes", "maxA
 
 /** Returns whether the stream is new. */
 export async function createStream(cluster: Cluster, name: string, settings: StreamSettings, call: Call): Promise<boolean> {
-  const { contentType = JSON_TYPE, ttlMs, maxAppends, maxBytes, maxAgeMs } = settings;
-  const seconds = (ms?: number) => (ms === undefined ? undefined : `${Math.ceil(ms / 1000)}`);
-  const numbers = { ttl: seconds(ttlMs), maxAppends: maxAppends?.toString(), maxBytes: maxBytes?.toString(), maxAge: seconds(maxAgeMs) };
+  const [{ contentType = JSON_TYPE }, numbers] = [settings, numbersOf(settings)];
   const caps = { "Replog-Max-Appends": numbers.maxAppends, "Replog-Max-Bytes": numbers.maxBytes, "Replog-Max-Age": numbers.maxAge };
   const request = { ...call, headers: { "Content-Type": contentType, "Stream-TTL": numbers.ttl, ...caps }, asShared: creationOf(name, contentType, numbers) };
   const { status, headers, isShared } = await cluster.send("PUT", `/v1/stream/${pathOf(name)}`, request, (answer) => ({ ...answer, offset: offsetOf(answer) }));
@@ -38,6 +36,12 @@ export async function createStream(cluster: Cluster, name: string, settings: Str
     throw new ReplogError(`${name} exists without its caps: a proxy has dropped their headers`, undefined, name);
   }
   return status === 201;
+}
+
+/** Returns a stream's TTL and its caps, with the names and units of the node. */
+export function numbersOf({ ttlMs, maxAppends, maxBytes, maxAgeMs }: StreamSettings): Record<"ttl" | "maxAppends" | "maxBytes" | "maxAge", string | undefined> {
+  const seconds = (ms?: number) => (ms === undefined ? undefined : `${Math.ceil(ms / 1000)}`);
+  return { ttl: seconds(ttlMs), maxAppends: maxAppends?.toString(), maxBytes: maxBytes?.toString(), maxAge: seconds(maxAgeMs) };
 }
 
 /** A node answers a repetition like the first request, even if the source has grown. */

@@ -16,6 +16,8 @@ export class ReplogError extends Error {
   override name = "ReplogError";
   /** In a producer's error, how many of its values are surely stored. These are the first ones. */
   declare readonly stored?: number;
+  /** In a commit's refusal, the error of each failed write by its index. */
+  declare readonly failed?: ReadonlyMap<number, ReplogError>;
 
   /**
    * @param problem is absent if no node has answered
@@ -48,6 +50,11 @@ export class OffsetMismatchError extends ReplogError {
 /** 409: the stream is closed. It has forgotten its keys, so an earlier call with the same key may have stored the value. */
 export class StreamClosedError extends ReplogError {
   override name = "StreamClosedError";
+}
+
+/** `job.finish` has found the job done by another worker, skipped or deleted. The worker counts no failure. */
+export class JobLostError extends ReplogError {
+  override name = "JobLostError";
 }
 
 /** The token's function or file has failed. The `cause` is its error. */

@@ -1,7 +1,7 @@
 /// <reference lib="es2022" preserve="true" />
 export { Client } from "./client.js";
 export type { CallOptions, ClientOptions } from "./options.js";
-export { GoneError, LoggedOutError, NotFoundError, OffsetMismatchError, OutcomeUnknownError, ReplogError, StreamClosedError, TokenError, UnavailableError } from "./errors.js";
+export { GoneError, JobLostError, LoggedOutError, NotFoundError, OffsetMismatchError, OutcomeUnknownError, ReplogError, StreamClosedError, TokenError, UnavailableError } from "./errors.js";
 export type { Problem } from "./errors.js";
 export type { FollowOptions, Follower } from "./follow.js";
 export { BEGINNING, NOW } from "./pages.js";
@@ -15,4 +15,7 @@ export type { StreamDetails, StreamInfo } from "./info.js";
 export type { KeepOptions, LifetimeOptions } from "./lifetimes.js";
 export type { Change, WatchOptions, Watcher } from "./watch.js";
 export type { Message } from "./reads.js";
-export type { Job, WorkOptions } from "./work.js";
+export type { PositionWrite, StreamWrite, Write } from "./commits.js";
+export type { ClaimedJob, DeferOptions, Job } from "./jobs.js";
+export type { Pool, PoolStream, Pools, ShowOptions, SkipOptions, Skipped } from "./pools.js";
+export type { WorkOptions } from "./work.js";

@@ -68,7 +68,7 @@ export function absence(url: string, error: unknown, stream?: string): Failure {
 }
 
 /** Takes a response with a status other than 2xx. */
-function refusal(url: string, answer: Answer, stream?: string): Failure {
+export function refusal(url: string, answer: Answer, stream?: string): Failure {
   const { status, headers, body, isHead } = answer;
   let document: Partial<Problem> = answer.problem ?? {};
   if (!isHead && headers.get("Content-Type")?.startsWith("application/problem+json")) {

@@ -50,7 +50,7 @@ export class Producer {
 
   beginEpoch(name: string): Numbers {
     if (this.#id === undefined) {
-      this.#id = this.#drawId();
+      this.#id = this.drawId();
       this.#origin = Date.now();
     } else {
       const [random = 0] = crypto.getRandomValues(new Uint32Array(1)); // the clock has only milliseconds
@@ -63,7 +63,7 @@ export class Producer {
   /** Leaves the id to another copy of this process, in this stream only. */
   takeNewId(name: string): void {
     this.#ownIds.delete(name);
-    this.#ownIds.set(name, this.#drawId());
+    this.#ownIds.set(name, this.drawId());
     if (this.#ownIds.size > MAX_STREAMS) this.#ownIds.delete(this.#ownIds.keys().next().value ?? "");
   }
 
@@ -72,7 +72,7 @@ export class Producer {
     if (this.#stored.size > MAX_STREAMS) this.#stored.delete(this.#stored.keys().next().value ?? "");
   }
 
-  #drawId(): string {
+  drawId(): string {
     return (this.#isMarked ? MARK : "") + randomId();
   }
 }

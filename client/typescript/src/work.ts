@@ -1,20 +1,15 @@
 // One worker of a pool: it claims pages, renews each lease while its handler runs, and reports the results.
-import type { Call, Cluster } from "./cluster.js";
-import { LoggedOutError, ReplogError, TokenError, hasStatus, isRefusal, textOf } from "./errors.js";
-import { type Answer, documentOf, requireNoContent } from "./outcomes.js";
-import { type Page, type WirePage, pageOf, pathOf } from "./pages.js";
+import type { Appends } from "./appends.js";
+import type { Cluster } from "./cluster.js";
+import { commit } from "./commits.js";
+import { ReplogError, isRefusal, textOf } from "./errors.js";
+import { type Action, type ClaimedJob, Verdict } from "./jobs.js";
+import { type Answer, documentOf } from "./outcomes.js";
+import { type WirePage, pageOf, pathOf } from "./pages.js";
 import { Places } from "./places.js";
-import { JSON_TYPE, kindOf } from "./values.js";
+import { LAST_WAIT_MS, Reporter } from "./reports.js";
+import { kindOf } from "./values.js";
 import { onAbort } from "./waits.js";
-import { positionOf } from "./writes.js";
-
-/** A page that a worker has claimed. */
-export interface Job<T = unknown> extends Page<T> {
-  /** One more than the failed attempts at this page. */
-  attempt: number;
-  /** Aborts when the handler must stop. Pass it to slow calls. */
-  signal: AbortSignal;
-}
 
 export interface WorkOptions {
   /** How many handlers may run at once, each for another stream; 1 by default. The worker claims only the jobs that it can start at once. */
@@ -23,6 +18,10 @@ export interface WorkOptions {
   leaseMs?: number;
   /** The most appends in a job; 1 by default. */
   limit?: number;
+  /** The master parks a job that has failed this often, until a retry. By default it parks none. */
+  maxAttempts?: number;
+  /** Returns the pause after a failed attempt, from its number. By default the pause doubles from 1 s to 5 min. */
+  pauseMs?: (attempt: number) => number;
   /** After this time the handler is told to stop, and the job has failed. */
   timeLimitMs?: number;
   /** Ends this worker, like a drain without a grace period. */
@@ -31,9 +30,10 @@ export interface WorkOptions {
 
 export interface Worker<T> extends WorkOptions {
   cluster: Cluster;
+  appends: Appends;
   reader: string;
   prefix: string;
-  handler: (job: Job<T>) => unknown;
+  handler: (job: ClaimedJob<T>) => unknown;
   leaseMs: number;
   /** Is infinite before a drain. */
   endOfGrace: () => number;
@@ -43,18 +43,15 @@ export interface Worker<T> extends WorkOptions {
 const CLAIM_WAIT_MS = 2000;
 const MAX_PAGES = 256;
 const SINGLE_CLAIMS_MS = 60_000;
-/** A lease also ends by itself. */
-const PATIENCE_TO_END_MS = 2000;
-/** After the grace period and this time, the worker ends the requests that are still open. */
-const LAST_WAIT_MS = 5000;
-/** After these, the job runs again. */
-const MISHAPS_TO_STORE = 5;
 const TICK_MS = 50;
 const YIELDS = "the handler is a generator, so a call does not run it; remove its * and its yield";
 
 export async function work<T>(worker: Worker<T>): Promise<void> {
-  const { concurrency = 1, timeLimitMs = Infinity, signal } = worker;
-  if (!Number.isSafeInteger(concurrency) || concurrency < 1) throw new RangeError(`concurrency must be a whole number from 1 on, not ${concurrency}`);
+  const { concurrency = 1, maxAttempts = 1, pauseMs, timeLimitMs = Infinity, signal } = worker;
+  for (const [option, count] of Object.entries({ concurrency, maxAttempts })) {
+    if (!Number.isSafeInteger(count) || count < 1) throw new RangeError(`${option} must be a whole number from 1 on, not ${count}`);
+  }
+  if (pauseMs !== undefined && typeof pauseMs !== "function") throw new TypeError(`pauseMs must be a function from the attempt to milliseconds, not ${textOf(pauseMs)}`);
   if (!(timeLimitMs > 0)) throw new RangeError(`timeLimitMs must be above 0, not ${timeLimitMs}`);
   if (kindOf(worker.handler).endsWith("GeneratorFunction")) throw new TypeError(YIELDS);
   let abortedAt = Infinity;
@@ -92,7 +89,7 @@ async function claimAll<T>(worker: Worker<T>, signal: AbortSignal, halt: AbortSi
     });
     // all leases count from now, also if the first handler blocks the event loop
     for (const attempt of pages?.map((page) => new Attempt(worker, page, halt)) ?? []) {
-      void places.run(() => (isEnding() ? Promise.resolve(() => attempt.endLease("release")) : attempt.run()), fail);
+      void places.run(() => (isEnding() ? Promise.resolve(() => attempt.reporter.release()) : attempt.run()), fail);
     }
   }
   while (!places.isIdle) await places.change();
@@ -101,11 +98,11 @@ async function claimAll<T>(worker: Worker<T>, signal: AbortSignal, halt: AbortSi
 
 /** Returns a function that claims up to a number of pages. */
 function claimer<T>(worker: Worker<T>, givesUp: () => boolean, signal: AbortSignal): (most: number) => Promise<WirePage[]> {
-  const { cluster, reader, prefix, leaseMs, limit = 1 } = worker;
+  const { cluster, reader, prefix, leaseMs, limit = 1, maxAttempts } = worker;
   const path = `/v1/claims/${pathOf(reader)}`;
   const onMishap = (error: ReplogError) => cluster.warn(`the worker cannot claim: ${error.message}`, error.cause);
   const claim = (pages?: number) => {
-    const query = { prefix, lease: leaseMs, limit, wait: CLAIM_WAIT_MS, pages };
+    const query = { prefix, lease: leaseMs, limit, wait: CLAIM_WAIT_MS, pages, maxAttempts };
     const parse = (answer: Answer) => (answer.status === 204 ? [] : pages ? documentOf<{ pages: WirePage[] }>(answer, "pages").pages : [documentOf<WirePage>(answer, "name")]);
     return cluster.send("POST", path, { query, timeoutMs: 20_000, patienceMs: Infinity, waitsForFirstNode: true, givesUp, onMishap, signal }, parse);
   };
@@ -125,12 +122,12 @@ function claimer<T>(worker: Worker<T>, givesUp: () => boolean, signal: AbortSign
 type StopReason = "lease" | "time limit" | "drain";
 
 class Attempt<T> {
+  readonly reporter: Reporter;
   readonly #worker: Worker<T>;
   readonly #claimed: WirePage;
-  readonly #path: string;
-  readonly #halt: AbortSignal;
+  readonly #verdict: Verdict;
   readonly #stop = new AbortController();
-  /** Ends the last renewal when the handler has ended. */
+  /** Ends the last renewal when the handler, or the report of its wait, has ended. */
   #renewal: AbortController | undefined;
   #stoppedBy: StopReason | undefined;
   #nextRenewal: number;
@@ -141,10 +138,11 @@ class Attempt<T> {
   #hasOverrun = false;
 
   constructor(worker: Worker<T>, claimed: WirePage, halt: AbortSignal) {
-    this.#halt = halt;
+    const { cluster, appends, reader } = worker;
+    this.reporter = new Reporter(worker, claimed, halt);
     this.#worker = worker;
     this.#claimed = claimed;
-    this.#path = `${pathOf(worker.reader)}/${pathOf(claimed.name)}`;
+    this.#verdict = new Verdict((writes, signal) => commit(cluster, appends, writes, signal, { stream: claimed.name, reader, from: claimed.from, position: claimed.next }));
     this.#nextRenewal = performance.now() + worker.leaseMs / 3;
   }
 
@@ -152,48 +150,65 @@ class Attempt<T> {
   async run(): Promise<() => Promise<void>> {
     const { status, detail = "", attempt = 1 } = this.#claimed;
     if (status === 404) return async () => {}; // a deleted stream has no lease
-    if (status !== 200) return () => this.#fail(detail);
+    if (status !== 200) return () => this.reporter.fail(detail);
     const page = pageOf<T>(this.#claimed);
-    if (page.skipped) this.#warn(`${page.skipped} appends were gone before a worker got them`);
-    if (page.values.length === 0 && page.data.length === 0) return () => this.#store();
-    const failure = await this.#handle({ ...page, attempt, signal: this.#stop.signal });
-    return () => this.#report(failure);
+    if (page.skipped) this.reporter.warn(`${page.skipped} appends were gone before a worker got them`);
+    if (page.values.length === 0 && page.data.length === 0) return () => this.reporter.store();
+    const failure = await this.#handle(this.#verdict.attachTo({ ...page, attempt, signal: this.#stop.signal }));
+    return () => (this.#verdict.isDone ? this.#reportAfterFinish(failure) : this.#report(failure));
   }
 
   async #report(failure?: { cause: unknown }): Promise<void> {
-    if (this.#stoppedBy === "drain") await this.endLease("release");
-    else if (this.#stoppedBy === "time limit") await this.#fail("the time limit has ended the work");
-    else if (!this.#stoppedBy) await (failure ? this.#fail(textOf(failure.cause), failure.cause) : this.#store());
+    const { wait, isInDoubt } = this.#verdict;
+    if (this.#stoppedBy === "lease") return;
+    if (this.#stoppedBy === "drain") return this.reporter.release();
+    if (this.#stoppedBy === "time limit") return this.reporter.fail("the time limit has ended the work");
+    if (failure) return this.reporter.fail(textOf(failure.cause), failure.cause);
+    if (wait) return this.#reportWait(wait);
+    // A position would end the job without its writes. The master ignores the failure of a job that is done.
+    return isInDoubt ? this.reporter.fail("the outcome of job.finish is unknown") : this.reporter.store();
   }
 
-  async endLease(action: string, error?: string): Promise<void> {
-    const signal = AbortSignal.timeout(LAST_WAIT_MS + PATIENCE_TO_END_MS); // a slow handler may return after the halt
+  async #reportAfterFinish(failure?: { cause: unknown }): Promise<void> {
+    const { conflict, needsPosition } = this.#verdict;
+    if (conflict) this.reporter.warn(`the position was not stored: ${conflict.message}`);
+    if (failure && !(conflict && failure.cause === conflict)) this.reporter.warn(`the job is done, but its handler has then failed: ${textOf(failure.cause)}`, failure.cause);
+    if (needsPosition) await this.reporter.store();
+  }
+
+  /** Renews the lease meanwhile, because the master takes a wait only from a lease that runs. */
+  async #reportWait(wait: Action): Promise<void> {
+    const watch = setInterval(() => this.#renewIfDue(), TICK_MS);
     try {
-      await this.#tell({ action, error }, { patienceMs: PATIENCE_TO_END_MS, timeoutMs: 5000, signal });
-    } catch (cause) {
-      if (!isRefusal(cause, 409)) this.#warn(`the master did not get the ${action}: ${textOf(cause)}`); // 409: the lease has ended already
+      await this.reporter.wait(wait);
+    } finally {
+      clearInterval(watch);
+      this.#renewal?.abort();
     }
   }
 
-  async #handle(job: Job<T>): Promise<{ cause: unknown } | undefined> {
+  async #handle(job: ClaimedJob<T>): Promise<{ cause: unknown } | undefined> {
     const { handler, endOfGrace, timeLimitMs = Infinity } = this.#worker;
     const deadline = performance.now() + timeLimitMs;
     const watch = setInterval(() => {
       const now = this.#tick();
       if (now >= deadline) this.#stopHandler("time limit", "the handler has reached the time limit");
       if (now >= endOfGrace()) this.#stopHandler("drain", "the grace period is over, so the page will run again");
-      if (now >= this.#nextRenewal) void this.#renew();
+      this.#renewIfDue();
     }, TICK_MS);
     try {
       if (kindOf(await handler(job)).endsWith("Generator")) throw new TypeError(YIELDS); // through a wrapper
+      await this.#verdict.finishing; // the handler has not awaited it
       return undefined;
     } catch (cause) {
+      await Promise.allSettled([this.#verdict.finishing]); // its caller gets its error
       return { cause };
     } finally {
       clearInterval(watch);
       this.#renewal?.abort();
       this.#tick();
       if (this.#blockedMs >= this.#worker.leaseMs) this.#overrun();
+      this.#verdict.isOver = true;
     }
   }
 
@@ -204,10 +219,14 @@ class Attempt<T> {
   }
 
   #overrun(): void {
-    if (this.#hasOverrun || this.#stoppedBy) return;
+    if (this.#hasOverrun || this.#stoppedBy || this.#verdict.mayHaveEndedLease) return;
     this.#hasOverrun = true;
     const cause = `the event loop was blocked for ${Math.round(this.#blockedMs)} ms, and leaseMs is ${this.#worker.leaseMs}`;
-    this.#warn(`the lease is lost, because ${cause}; the worker tries to finish, but another one may get the page. Raise leaseMs, or move the work to a thread`);
+    this.reporter.warn(`the lease is lost, because ${cause}; the worker tries to finish, but another one may get the page. Raise leaseMs, or move the work to a thread`);
+  }
+
+  #renewIfDue(): void {
+    if (performance.now() >= this.#nextRenewal && !this.#verdict.isDone) void this.#renew();
   }
 
   async #renew(): Promise<void> {
@@ -217,72 +236,25 @@ class Attempt<T> {
     const call = { timeoutMs: Math.max(third, 5000), patienceMs: Infinity, signal };
     try {
       if (this.#hasOverrun) {
-        if (await this.#hasMoved(call)) return this.#stopHandler("lease", "the position has moved, so the page is no longer needed");
+        if ((await this.reporter.hasPositionMoved(call)) && !this.#verdict.mayHaveEndedLease) return this.#stopHandler("lease", "the position has moved, so the page is no longer needed");
       } else {
         const blockedMs = this.#blockedMs;
-        await this.#tell({ action: "renew" }, call);
+        await this.reporter.renew(call);
         if (this.#blockedMs === blockedMs) this.#blockedMs = 0;
       }
     } catch (error) {
-      if (signal.aborted) return;
-      if (isRefusal(error, 409) && this.#blockedMs >= 1.5 * third) this.#overrun();
-      else if (isRefusal(error, 404, 409, 410)) return this.#stopHandler("lease", "the lease is lost, so another worker may get the page");
-      else this.#warn(`the lease was not renewed: ${textOf(error)}`);
+      if (signal.aborted) return void (this.#nextRenewal = 0); // the report of a wait may still need the lease
+      if (!isRefusal(error, 404, 409, 410)) this.reporter.warn(`the lease was not renewed: ${textOf(error)}`);
+      else if (error.status === 409 && this.#blockedMs >= 1.5 * third) this.#overrun();
+      else if (!this.#verdict.mayHaveEndedLease) return this.#stopHandler("lease", "the lease is lost, so another worker may get the page");
     }
     this.#nextRenewal = performance.now() + third;
-  }
-
-  #hasMoved(call: Call): Promise<boolean> {
-    const parse = ({ headers, body }: Answer) => {
-      if (!headers.get("Content-Type")?.startsWith("text/plain")) throw new ReplogError("the response is not a position");
-      return new TextDecoder().decode(body).trim() !== this.#claimed.from;
-    };
-    return this.#worker.cluster.send("GET", `/v1/readers/${this.#path}`, call, parse);
   }
 
   #stopHandler(reason: StopReason, warning: string): void {
     if (this.#stoppedBy) return;
     this.#stoppedBy = reason;
-    this.#warn(warning);
+    this.reporter.warn(this.#verdict.isDone ? "the handler must stop, but its job is done" : warning);
     this.#stop.abort(new Error(warning));
-  }
-
-  async #store(): Promise<void> {
-    const { name, from, next } = this.#claimed;
-    const givesUp = () => performance.now() > this.#worker.endOfGrace() + PATIENCE_TO_END_MS;
-    const headers = { "Content-Type": "text/plain", "If-Match": from };
-    const warn = (error: unknown) => this.#warn(`the position was not stored: ${textOf(error)}`);
-    let mishaps = 0;
-    const onMishap = (error: ReplogError) => {
-      const stopsAllStreams = error instanceof TokenError || error.status === 401;
-      if (!stopsAllStreams && ++mishaps > MISHAPS_TO_STORE) throw error;
-      warn(error);
-    };
-    const call = { headers, body: next, asShared: positionOf(name, this.#worker.reader, from, next), patienceMs: Infinity, givesUp, onMishap, signal: this.#halt };
-    try {
-      await this.#worker.cluster.send("PUT", `/v1/readers/${this.#path}`, call, requireNoContent);
-    } catch (error) {
-      if (givesUp() || isRefusal(error, 400, 404, 410, 412)) {
-        if (!(error instanceof ReplogError && error.problem?.offset === next)) warn(error); // or else an earlier try has stored it
-      } else if (error instanceof LoggedOutError || hasStatus(error, 401, 403)) {
-        throw error;
-      } else {
-        await this.#fail(`the position was not stored: ${textOf(error)}`); // for example, the master has no room for it
-      }
-    }
-  }
-
-  async #fail(text: string, cause?: unknown): Promise<void> {
-    this.#warn(`attempt ${this.#claimed.attempt ?? 1} has failed: ${text}`, cause);
-    await this.endLease("fail", text.slice(0, 1024).replace(/\p{Surrogate}/gu, "?"));
-  }
-
-  async #tell(members: object, call: Call): Promise<void> {
-    const body = JSON.stringify({ ...members, lease: this.#claimed.lease });
-    await this.#worker.cluster.send("POST", `/v1/leases/${this.#path}`, { ...call, headers: { "Content-Type": JSON_TYPE }, body }, requireNoContent);
-  }
-
-  #warn(text: string, cause?: unknown): void {
-    this.#worker.cluster.warn(`${JSON.stringify(this.#claimed.name)}: ${text}`, cause);
   }
 }

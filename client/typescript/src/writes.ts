@@ -22,11 +22,16 @@ const WHOLE_NUMBER = /^[1-9]\d{0,14}$/;
 const MEMBERS: Record<string, Exclude<keyof Result, "problem"> | undefined> = { "Stream-Next-Offset": "offset", "Replog-Receipt": "receipt", "Stream-Closed": "closed", "Retry-After": "retryAfter" };
 const NO_BODY = new Uint8Array();
 
-export function appendOf(stream: string, { body, type }: Content, at: string | undefined, { id, epoch, number }: Numbers): string | undefined {
+export function appendOf(stream: string, content: Content, at: string | undefined, { id, epoch, number }: Numbers): string | undefined {
+  const { body, type } = content;
   if (body.length === 0 || body.length > LONGEST_BODY || !PLAIN.test(type) || (at !== undefined && !PLAIN.test(at))) return undefined;
-  const data = typeof body === "string" && type === JSON_TYPE ? `"append":${body}` : `"base64":"${base64Of(body)}","contentType":"${type}"`;
   const condition = at === undefined ? "" : `,"at":"${at}"`;
-  return `{"stream":${JSON.stringify(stream)},${data}${condition},"producer":{"id":"${id}","epoch":${epoch},"seq":${number}}}`;
+  return `{"stream":${JSON.stringify(stream)},${dataOf(content)}${condition},"producer":{"id":"${id}","epoch":${epoch},"seq":${number}}}`;
+}
+
+/** Returns the members of a write that carry its data. */
+export function dataOf({ body, type }: Content): string {
+  return typeof body === "string" && type === JSON_TYPE ? `"append":${body}` : `"base64":"${base64Of(body)}","contentType":${JSON.stringify(type)}`;
 }
 
 /** Takes the numbers as the texts of their headers, because JSON would turn NaN into "no limit". */

@@ -43,11 +43,13 @@ test("every call names an unknown option, and sends nothing", async (t) => {
   const client = connect({ urls: url });
   const calls = { create: ["a"], append: ["a", 1], appendAll: ["a", [1]], producer: ["a"], read: ["a", "-1"], listStreams: ["a"], cut: ["a", "-1"] };
   Object.assign(calls, { closeStream: ["a"], delete: ["a"], follow: ["a"], work: ["r", "a", () => {}], appendMessage: ["a"], readMessages: [1] });
-  Object.assign(calls, { info: ["a"], fork: ["a", "b"], setLifetime: ["a"], keep: ["a"], watch: ["a/"] });
+  Object.assign(calls, { info: ["a"], fork: ["a", "b"], setLifetime: ["a"], keep: ["a"], watch: ["a/"], commit: [[]] });
   const methods = Object.getOwnPropertyNames(Client.prototype).filter((name) => !["constructor", "url", "drain"].includes(name));
   assert.deepEqual(Object.keys(calls).sort(), methods.sort());
   const all = Object.entries(calls).map(([name, args]) => [name, (options) => client[name](...args, options)]);
   for (const name of ["flush", "close"]) all.push([name, (options) => client.producer("a", { create: true })[name](options)]);
+  const ofPools = { list: [], show: ["r", "a"], retry: ["r", "a"], retryStream: ["r", "a", "-1"], skip: ["r", "a", "-1"], forget: ["r", "a"] };
+  for (const [name, args] of Object.entries(ofPools)) all.push([name, (options) => client.pools[name](...args, options)]);
   for (const [name, call] of [...all, ["signToken", (options) => signToken("secret", "a", options)]]) {
     const begin = async (options) => (await call(options)).next();
     await assert.rejects(begin({ ttl: 3600 }), { name: "TypeError", message: new RegExp(`^${name} has no option ttl;`) });

@@ -130,3 +130,22 @@ export async function node(cwd, args, env = {}) {
   const { stdout } = await promisify(execFile)(process.execPath, args, options).catch((error) => assert.fail(error.message + error.stdout));
   return stdout.trim();
 }
+
+/** Starts a worker of the reader "r", and returns its client. The client's `stop` drains it, as the end of the test does. */
+export function startWorker(t, prefix, handler, { urls, ...options } = {}) {
+  const client = connect({ urls });
+  const work = client.work("r", prefix, handler, options);
+  const stop = () => (client.drain(), work);
+  t.after(stop);
+  return Object.assign(client, { stop });
+}
+
+/** Waits until the reader "r" has a stream in this state, and returns that stream. */
+export async function inState(prefix, state) {
+  let stream;
+  await eventually(async () => ([stream] = (await direct.pools.show("r", prefix, { state })).behind).length > 0);
+  return stream;
+}
+
+/** Waits until the reader "r" has no job left. */
+export const allDone = (prefix) => eventually(() => direct.pools.show("r", prefix).then((pool) => pool.appends + pool.deferred + pool.parked === 0));

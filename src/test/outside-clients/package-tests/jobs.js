@@ -1,0 +1,136 @@
+// Jobs that wait or give up, and the calls that show and repair their pool.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { allDone, connect, direct, eventually, inState, problem, relay, startWorker, streamOf, streamsOf } from "./support.js";
+
+const actionsOf = (requests, action) => requests.filter(({ url }) => url.startsWith("/v1/leases/")).map(({ body }) => JSON.parse(body)).filter((one) => one.action === action);
+const assertNear = (ms, expected) => assert.ok(Math.abs(ms - expected) < 90_000, `${ms} ms`);
+const fail = () => assert.fail("down");
+
+test("a deferred job returns after its time, as a first attempt", async (t) => {
+  const [name, runs] = [await streamOf("a"), []];
+  const waits = [() => ({ delayMs: 299.5 }), () => ({ until: new Date(Date.now() + 300) }), () => ({ delayMs: -5 })];
+  const { warnings } = startWorker(t, name, ({ attempt, defer }) => {
+    runs.push({ attempt, time: Date.now() });
+    if (waits.length > 0) defer(waits.shift()());
+  }, { concurrency: 2 });
+  await allDone(name);
+  assert.deepEqual([runs.map(({ attempt }) => attempt), warnings], [[1, 1, 1, 1], []]);
+  for (const index of [1, 2]) assert.ok(runs[index].time - runs[index - 1].time >= 299);
+});
+
+test("an append wakes a job, which then has that append", async (t) => {
+  const [name, seen] = [await streamOf("placed"), []];
+  startWorker(t, name, (job) => {
+    seen.push(job.values);
+    if (!job.values.includes("paid")) job.defer({ delayMs: 900_000, wakeOnAppend: true });
+  });
+  assertNear((await inState(name, "deferred")).retryInMs, 900_000);
+  await direct.append(name, "paid");
+  await allDone(name);
+  assert.deepEqual(seen, [["placed"], ["placed", "paid"]]);
+});
+
+test("an error after a defer is a failure, and a late or wrong call throws", async (t) => {
+  const name = await streamOf("a");
+  let job;
+  startWorker(t, name, (claimed) => {
+    (job = claimed).defer({ delayMs: 900_000 });
+    throw new Error("no item");
+  }, { pauseMs: (attempt) => 7_200_000 * attempt });
+  const { error, attempt, retryInMs } = await inState(name, "failing");
+  assert.deepEqual([error, attempt], ["Error: no item", 1]);
+  assertNear(retryInMs, 7_200_000);
+  assert.throws(() => job.park("late"), /the handler has ended/);
+  const wrong = [5, {}, { delay: 1 }, { delayMs: 1, until: new Date() }, { delayMs: NaN }, { delayMs: "1" }, { until: 5 }, { until: new Date(NaN) }, { delayMs: 1, wakeOnAppend: "no" }];
+  for (const options of wrong) assert.throws(() => job.defer(options), /TypeError: (defer|delayMs|until|wakeOnAppend) /);
+  assert.throws(() => job.park(), /TypeError: park takes/);
+  assert.deepEqual(Object.values(job).filter((member) => typeof member === "function"), []);
+});
+
+test("a job is parked after its attempts, until a replay", async (t) => {
+  const [name, attempts] = [await streamOf("a"), []];
+  startWorker(t, name, ({ attempt }) => attempts.push(attempt) > 3 || fail(), { maxAttempts: 3, pauseMs: () => 0 });
+  await inState(name, "parked");
+  assert.equal(await direct.pools.retry("r", name), 1);
+  await allDone(name);
+  assert.deepEqual(attempts, [1, 2, 3, 1]);
+});
+
+test("a parked job can be skipped, and its pool forgotten", async (t) => {
+  const [name, { pools }] = [await streamOf("bad"), direct];
+  const listed = async () => (await pools.list()).filter(({ prefix }) => prefix === name).map(({ parked }) => parked);
+  const worker = startWorker(t, name, (job) => job.park("no address"));
+  const { from, error } = await inState(name, "parked");
+  assert.deepEqual([from, error, await listed()], ["-1", "no address", [1]]);
+  const { page, offset } = await pools.skip("r", name, from);
+  assert.deepEqual([page.values, offset], [["bad"], (await direct.info(name)).offset]);
+  await assert.rejects(pools.skip("r", name, from), { name: "OffsetMismatchError" });
+  await worker.stop();
+  await pools.forget("r", name);
+  assert.deepEqual(await listed(), []);
+});
+
+test("a replay takes all pages, and leaves deferred and deleted jobs", async (t) => {
+  const names = await streamsOf(121);
+  const prefix = names[0].slice(0, -1);
+  const counts = () => direct.pools.show("r", prefix).then(({ parked, deferred, streams }) => `${[parked, deferred, streams]}`);
+  await Promise.all(names.map((name, index) => direct.append(name, index)));
+  const worker = startWorker(t, prefix, (job) => (job.values[0] ? job.park("x") : job.defer({ delayMs: 900_000 })), { concurrency: 8 });
+  await eventually(async () => (await counts()) === "120,1,0");
+  await worker.stop();
+  const { url, requests } = await relay(t, ({ url }) => (url === `/v1/leases/r/${names[1]}` ? direct.delete(names[1]) : undefined));
+  const { pools } = connect({ urls: url });
+  assert.deepEqual([(await pools.show("r", prefix, { state: "parked" })).behind.length, requests.length], [120, 2]);
+  assert.deepEqual([await pools.retry("r", prefix), await counts()], [119, "0,1,119"]);
+  assert.ok(actionsOf(requests, "retry").every(({ onlyFailed }) => onlyFailed));
+  await pools.retryStream("r", names[0], "-1");
+  assert.equal(await counts(), "0,0,120");
+  await assert.rejects(pools.retry("r"), /TypeError: a pool is a reader and a prefix/);
+});
+
+test("a defer is repeated through an outage, while the lease is renewed", async (t) => {
+  const [name, attempts] = [await streamOf("a"), []];
+  let forwarded = 0;
+  const { url, requests } = await relay(t, async ({ body, forward }) => {
+    if (!body.includes('"defer"')) return undefined;
+    if (actionsOf(requests, "renew").length < 4) return problem(503, "no-quorum"); // longer than the lease, and than the patience of a fail
+    return ++forwarded === 1 ? (await forward(), "drop") : undefined;
+  });
+  const worker = startWorker(t, name, (job) => (attempts.push(job.attempt), job.defer({ delayMs: 900_000 })), { urls: url, leaseMs: 3000 });
+  await inState(name, "deferred");
+  await worker.stop();
+  assert.deepEqual([attempts, forwarded, worker.warnings.filter((text) => text.includes(name))], [[1], 2, []]);
+});
+
+test("a refused wait is a failure with that cause", async (t) => {
+  const name = await streamOf("a");
+  await direct.setLifetime(name, { expiresAt: new Date(Date.now() + 3_600_000) });
+  startWorker(t, name, (job) => job.defer({ delayMs: 7_200_000 }), { pauseMs: () => 900_000 });
+  assert.match((await inState(name, "failing")).error, /has not taken the defer: .*Stream-Expires-At/);
+});
+
+test("beside an older master, a park is a failure, and a pause lasts at most an hour", async (t) => {
+  const name = await streamOf("a");
+  const { url } = await relay(t, ({ url, body }) => (/"park"|"pauseMs":7200000|maxAttempts/.test(url + body) ? problem(400, "invalid-request") : undefined));
+  await assert.rejects(connect({ urls: url }).work("r", name, fail, { maxAttempts: 3, concurrency: 2 }), { status: 400 });
+  startWorker(t, name, (job) => job.park("why"), { urls: url, pauseMs: () => 7_200_000 });
+  const { error, retryInMs } = await inState(name, "failing");
+  assert.match(error, /has not taken the park: invalid-request/);
+  assertNear(retryInMs, 3_600_000);
+});
+
+test("after a bad pause function, the master chooses the pause", async (t) => {
+  const [names, { url, requests }] = [await streamsOf(4), await relay(t)];
+  const [prefix, pauses] = [names[0].slice(0, -1), [fail, () => undefined, () => NaN, () => -1]];
+  await Promise.all(names.map((name) => direct.append(name, 1)));
+  const { warnings } = startWorker(t, prefix, fail, { urls: url, maxAttempts: 1, pauseMs: () => pauses.pop()() });
+  await eventually(async () => (await direct.pools.show("r", prefix)).parked === 4);
+  assert.deepEqual(actionsOf(requests, "fail").map(({ pauseMs }) => pauseMs), Array(4).fill(undefined));
+  assert.equal(warnings.filter((text) => text.includes("pauseMs has failed")).length, 4);
+});
+
+test("wrong options end the worker", async () => {
+  for (const maxAttempts of [0, 2.5, Infinity, "2", null]) await assert.rejects(direct.work("r", "a", fail, { maxAttempts }), /RangeError: maxAttempts must/);
+  await assert.rejects(direct.work("r", "a", fail, { pauseMs: 5 }), /TypeError: pauseMs must be a function/);
+});

@@ -75,6 +75,7 @@ class Group<R> {
     if (!this.#isGathering) void this.#gather();
     return new Promise((resolve, reject) => {
       let forget = () => {};
+      // eslint-disable-next-line @typescript-eslint/prefer-promise-reject-errors -- the reason of a signal may be any value
       const waiter: Waiter<R> = { bytes, hasLeft: false, admit: (seat) => (forget(), resolve(seat)), refuse: (error) => (forget(), reject(error)) };
       this.#waiting.add(waiter);
       this.#waitingBytes += bytes;

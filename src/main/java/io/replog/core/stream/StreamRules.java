@@ -1,6 +1,5 @@
 package io.replog.core.stream;
 
-import io.replog.core.stream.StreamRequest.Expect;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
@@ -11,6 +10,7 @@ import io.replog.core.stream.StreamOutcome.Created;
 import io.replog.core.stream.StreamRequest.Append;
 import io.replog.core.stream.StreamRequest.Create;
 import io.replog.core.stream.StreamRequest.Delete;
+import io.replog.core.stream.StreamRequest.Expect;
 import io.replog.core.stream.StreamRequest.ForkOf;
 import io.replog.core.stream.StreamRequest.SetLifetime;
 import io.replog.core.stream.StreamRequest.StoreJob;
@@ -109,7 +109,13 @@ public record StreamRules(
       case StoreJob job when row != null && !row.gone() -> storeJob(row, job);
       case StreamRequest.Cut(Offset at) when row != null && !row.gone() -> cut(row, at, check);
       case SetLifetime lifetime when row != null && !row.gone() -> setLifetime(row, lifetime);
-      case Append _, Delete _, Expect _, StoreReader _, StoreJob _, StreamRequest.Cut _, SetLifetime _ ->
+      case Append _,
+          Delete _,
+          Expect _,
+          StoreReader _,
+          StoreJob _,
+          StreamRequest.Cut _,
+          SetLifetime _ ->
           new Answer(row == null ? new StreamOutcome.NotFound() : new StreamOutcome.Gone());
     };
   }
@@ -341,6 +347,10 @@ public record StreamRules(
     if (row.closed()) {
       boolean isRepeated =
           producer == null ? append.body().isEmpty() && isAtEnd : producer.equals(known);
+      String conflict = append.stated().conflictWith(row.settings());
+      if (isRepeated && producer == null && conflict != null) {
+        return new Answer(new StreamOutcome.Invalid(conflict));
+      }
       return new Answer(
           isRepeated
               ? new Appended(true, row.end(), true, known, row.id())

@@ -149,6 +149,15 @@ class StreamRulesTest {
     assertThat(send("s", same).toString()).contains("isDuplicate=false");
     send("s", KEEP);
     assertThat(send("s", same).toString()).contains("isDuplicate=true");
+
+    send("s", closing(StatedSettings.NONE));
+    assertThat(send("s", closing(new StatedSettings(60L, null, false, Caps.NONE))))
+        .isInstanceOf(StreamOutcome.Invalid.class);
+  }
+
+  private static StreamRequest.Append closing(StatedSettings stated) {
+    return new StreamRequest.Append(
+        null, StreamBody.EMPTY, true, null, null, null, null, stated, null);
   }
 
   private static StreamRequest.Append stating(StatedSettings stated) {

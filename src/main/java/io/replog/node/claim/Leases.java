@@ -99,9 +99,13 @@ final class Leases {
     return lease != null && lease.blocksClaims();
   }
 
-  /** Returns whether a worker of any reader has a stream, or is about to get it. */
+  /**
+   * Returns whether a worker of any reader has a stream, is about to get it, or has failed at it.
+   * The log may have had no room for that failure.
+   */
   boolean isLeased(String name) {
-    return byStream.getOrDefault(name, Map.of()).values().stream().anyMatch(held::contains);
+    return byStream.getOrDefault(name, Map.of()).values().stream()
+        .anyMatch(lease -> held.contains(lease) || lease.job.isInWork());
   }
 
   /** Holds a stream without a deadline. No worker of the reader may have it. */

@@ -149,6 +149,20 @@ class JobsTest {
   }
 
   @Test
+  void aTtlAlsoWaitsForAFailureForWhichTheStreamHasNoRoom() {
+    begin();
+    create("o/a", 5L);
+    for (int i = 0; i < StreamRequest.StoreReader.MAX_READERS; i++) {
+      var position = new StreamRequest.StoreReader("other" + i, Offset.BEGINNING, null);
+      write(new StreamRequest("o/a", position, null, null));
+    }
+    assertThat(act(next(), lease -> new LeaseAction.Fail(lease, "no item", HOUR))).isEqualTo(DONE);
+
+    scenario.pass(Duration.ofMinutes(2));
+    assertThat(row("o/a").isInWork()).isFalse();
+  }
+
+  @Test
   void aPoolCountsTheJobThatNoWorkerHasTakenWithinItsTtl() {
     begin();
     claim(HOUR).close();

@@ -466,6 +466,34 @@ spec:
             summary: Work in a pool of {{ $name }} keeps failing
             description: The reader {{ "{{ $labels.reader }}" }} has had failing streams for 10 minutes. replog pool show names them and their errors.
             {{- include "replog.runbook" (list $ "docs/use/workers.md#see-what-is-stuck") | nindent 12 }}
+        - alert: ReplogJobsParked
+          # A takeover ends no parking, but the new master lacks the gauge until a worker claims. So the alert keeps the last value.
+          expr: last_over_time((max by (reader, prefix) (replog_pool_parked_streams{ {{- $nodes }}}))[1d:1m]) > 0
+          for: 1m
+          labels:
+            severity: warning
+            {{- $routing | nindent 12 }}
+          annotations:
+            summary: Jobs in a pool of {{ $name }} are parked
+            description: The reader {{ "{{ $labels.reader }}" }} has parked jobs. Each holds back its stream until you retry or skip it.
+            {{- include "replog.runbook" (list $ "docs/operate/troubleshooting.md#jobs-are-parked") | nindent 12 }}
+        - alert: ReplogJobsDropped
+          # The counter begins anew at a takeover, and can be above 0 at its first scrape, which increase() does not see.
+          expr: |
+            max by (reader, prefix) (
+              increase(replog_pool_dropped_appends_total{ {{- $nodes }}}[1h]) > 0
+              or last_over_time(replog_pool_dropped_appends_total{ {{- $nodes }}}[1h]) > 0 unless last_over_time(replog_pool_dropped_appends_total{ {{- $nodes }}}[1h] offset 1h)
+              or replog_pool_dropped_appends_total{ {{- $nodes }}} > 0 and on (job, instance) process_uptime_seconds{ {{- $nodes }}} < 3600
+              or replog_pool_dropped_appends_total{ {{- $nodes }}} > 0 and on (job, instance) min_over_time(replog_role{ {{- $nodes }},role="MASTER"}[1h]) == 0
+            )
+          for: 0m
+          labels:
+            severity: warning
+            {{- $routing | nindent 12 }}
+          annotations:
+            summary: A pool of {{ $name }} has lost jobs undone
+            description: An expiry, a deletion, a cap or a cut has taken appends that the reader {{ "{{ $labels.reader }}" }} had not finished. No worker will get them.
+            {{- include "replog.runbook" (list $ "docs/operate/troubleshooting.md#a-pool-has-lost-jobs") | nindent 12 }}
         - alert: ReplogCertificateExpires
           # Prometheus cannot scrape a node whose certificate has expired, so the alert keeps the last value.
           expr: last_over_time(replog_certificate_expiring{ {{- $nodes }}}[1d]) == 1 and on (pod, instance) up{ {{- $nodes }}}

@@ -46,6 +46,136 @@ tests:
       - {eval_time: 20m, alertname: ReplogPoolVanished, exp_alerts: []}
       - {eval_time: 40m, alertname: ReplogPoolVanished, exp_alerts: []}
       - {eval_time: 50m, alertname: ReplogPoolVanished, exp_alerts: []}
+  - name: a job is deferred, and later the master restarts without workers
+    interval: 1m
+    input_series:
+      - series: replog_pool_backlog_streams{instance="a",reader="shipper",prefix="orders/"}
+        values: 1x4 0x35 stale
+      - series: replog_pool_deferred_streams{instance="a",reader="shipper",prefix="orders/"}
+        values: 0x4 1x35 stale
+      - series: replog_pool_parked_streams{instance="a",reader="shipper",prefix="orders/"}
+        values: 0x40 stale
+      - series: replog_pool_dropped_appends_total{instance="a",reader="shipper",prefix="orders/"}
+        values: 0x40 stale
+      - series: replog_pool_failing_streams{instance="a",reader="shipper",prefix="orders/"}
+        values: 1x4 0x35 stale
+      - series: replog_pool_oldest_wait_seconds{instance="a",reader="shipper",prefix="orders/"}
+        values: 0+60x4 0x35 stale
+      - series: replog_writable{instance="a"}
+        values: 1x60
+    alert_rule_test:
+      - {eval_time: 30m, alertname: ReplogWorkWaits, exp_alerts: []}
+      - {eval_time: 30m, alertname: ReplogWorkKeepsFailing, exp_alerts: []}
+      - {eval_time: 30m, alertname: ReplogPoolVanished, exp_alerts: []}
+      - {eval_time: 30m, alertname: ReplogJobsParked, exp_alerts: []}
+      - {eval_time: 30m, alertname: ReplogJobsDropped, exp_alerts: []}
+      - {eval_time: 60m, alertname: ReplogPoolVanished, exp_alerts: []}
+  - name: a job is parked, stays so over a takeover, and is retried
+    interval: 1m
+    input_series:
+      - series: replog_pool_backlog_streams{instance="a",reader="shipper",prefix="orders/"}
+        values: 1x4 0x15 stale
+      - series: replog_pool_parked_streams{instance="a",reader="shipper",prefix="orders/"}
+        values: 0x4 1x15 stale
+      - series: replog_pool_backlog_streams{instance="b",reader="shipper",prefix="orders/"}
+        values: _x40 0x20
+      - series: replog_pool_parked_streams{instance="b",reader="shipper",prefix="orders/"}
+        values: _x40 1x9 0x10
+      - series: replog_writable{instance="a"}
+        values: 1x20 0x39
+      - series: replog_writable{instance="b"}
+        values: 0x20 1x39
+    alert_rule_test:
+      - {eval_time: 5m, alertname: ReplogJobsParked, exp_alerts: []}
+      - eval_time: 6m
+        alertname: ReplogJobsParked
+        exp_alerts: &parked
+          - exp_labels: {severity: warning, reader: shipper, prefix: orders/}
+            exp_annotations:
+              summary: Jobs in a pool of replog are parked
+              description: The reader shipper has parked jobs. Each holds back its stream until you retry or skip it.
+              runbook: docs/operate/troubleshooting.md#jobs-are-parked
+      - {eval_time: 15m, alertname: ReplogPoolVanished, exp_alerts: []}
+      - {eval_time: 35m, alertname: ReplogPoolVanished, exp_alerts: []}
+      - {eval_time: 35m, alertname: ReplogJobsParked, exp_alerts: *parked} # no worker has claimed at b
+      - {eval_time: 45m, alertname: ReplogJobsParked, exp_alerts: *parked}
+      - {eval_time: 51m, alertname: ReplogJobsParked, exp_alerts: []}
+  - name: a pool drops appends, and later its scrapes fail for a while
+    interval: 1m
+    input_series:
+      - series: replog_pool_dropped_appends_total{instance="a",reader="shipper",prefix="orders/"}
+        values: 0x129 2x69 stale _x9 2x90
+      - series: replog_role{instance="a",role="MASTER"}
+        values: 1x199 stale _x9 1x90
+    alert_rule_test:
+      - {eval_time: 129m, alertname: ReplogJobsDropped, exp_alerts: []}
+      - eval_time: 130m
+        alertname: ReplogJobsDropped
+        exp_alerts: &dropped
+          - exp_labels: {severity: warning, reader: shipper, prefix: orders/}
+            exp_annotations:
+              summary: A pool of replog has lost jobs undone
+              description: An expiry, a deletion, a cap or a cut has taken appends that the reader shipper had not finished. No worker will get them.
+              runbook: docs/operate/troubleshooting.md#a-pool-has-lost-jobs
+      - {eval_time: 185m, alertname: ReplogJobsDropped, exp_alerts: *dropped}
+      - {eval_time: 191m, alertname: ReplogJobsDropped, exp_alerts: []}
+      - {eval_time: 211m, alertname: ReplogJobsDropped, exp_alerts: []}
+      - {eval_time: 265m, alertname: ReplogJobsDropped, exp_alerts: []}
+  - name: the first scrape of a pool has a drop, and a takeover follows
+    interval: 1m
+    input_series:
+      - series: replog_pool_dropped_appends_total{instance="a",reader="shipper",prefix="orders/"}
+        values: _x130 1x4 stale
+      - series: replog_role{instance="a",role="MASTER"}
+        values: 1x134 0x70
+      - series: replog_pool_dropped_appends_total{instance="b",reader="shipper",prefix="orders/"}
+        values: _x136 0x70
+      - series: replog_role{instance="b",role="MASTER"}
+        values: 0x134 1x70
+    alert_rule_test:
+      - {eval_time: 129m, alertname: ReplogJobsDropped, exp_alerts: []}
+      - {eval_time: 130m, alertname: ReplogJobsDropped, exp_alerts: *dropped}
+      - {eval_time: 185m, alertname: ReplogJobsDropped, exp_alerts: *dropped}
+      - {eval_time: 191m, alertname: ReplogJobsDropped, exp_alerts: []}
+  - name: a takeover ends an old count, and is no drop
+    interval: 1m
+    input_series:
+      - series: replog_pool_dropped_appends_total{instance="a",reader="shipper",prefix="orders/"}
+        values: 3x129 stale
+      - series: replog_role{instance="a",role="MASTER"}
+        values: 1x129 0x70
+      - series: replog_pool_dropped_appends_total{instance="b",reader="shipper",prefix="orders/"}
+        values: _x131 0x70
+      - series: replog_role{instance="b",role="MASTER"}
+        values: 0x129 1x70
+    alert_rule_test:
+      - {eval_time: 129m, alertname: ReplogJobsDropped, exp_alerts: []}
+      - {eval_time: 132m, alertname: ReplogJobsDropped, exp_alerts: []}
+      - {eval_time: 195m, alertname: ReplogJobsDropped, exp_alerts: []}
+  - name: a master leads again, and its new count begins with the value of its old one
+    interval: 1m
+    input_series:
+      - series: replog_pool_dropped_appends_total{instance="a",reader="shipper",prefix="orders/"}
+        values: 1x129 stale _x9 1x70
+      - series: replog_role{instance="a",role="MASTER"}
+        values: 1x129 0x9 1x70
+    alert_rule_test:
+      - {eval_time: 139m, alertname: ReplogJobsDropped, exp_alerts: []}
+      - {eval_time: 140m, alertname: ReplogJobsDropped, exp_alerts: *dropped}
+      - {eval_time: 201m, alertname: ReplogJobsDropped, exp_alerts: []}
+  - name: a master restarts between two scrapes, and its new count begins with the value of its old one
+    interval: 1m
+    input_series:
+      - series: replog_pool_dropped_appends_total{instance="a",reader="shipper",prefix="orders/"}
+        values: 1x200
+      - series: replog_role{instance="a",role="MASTER"}
+        values: 1x200
+      - series: process_uptime_seconds{instance="a"}
+        values: 0+60x129 30+60x70
+    alert_rule_test:
+      - {eval_time: 129m, alertname: ReplogJobsDropped, exp_alerts: []}
+      - {eval_time: 130m, alertname: ReplogJobsDropped, exp_alerts: *dropped}
+      - {eval_time: 191m, alertname: ReplogJobsDropped, exp_alerts: []}
   - name: a disk is slow, stalls, and recovers
     interval: 1m
     input_series:

@@ -77,6 +77,9 @@ public final class Meters {
   public static final String POOL_STREAMS = "replog.pool.backlog.streams";
   public static final String POOL_APPENDS = "replog.pool.backlog.appends";
   public static final String POOL_FAILING = "replog.pool.failing.streams";
+  public static final String POOL_DEFERRED = "replog.pool.deferred.streams";
+  public static final String POOL_PARKED = "replog.pool.parked.streams";
+  public static final String POOL_DROPPED = "replog.pool.dropped.appends";
   public static final String POOL_OLDEST_WAIT = "replog.pool.oldest.wait.seconds";
   public static final String STREAM_HOLD = "replog.stream.holds.retention";
   public static final String COMPACTION_STATE = "replog.compaction.state";

@@ -1,16 +1,24 @@
 package io.replog.http.admin;
 
+import static java.util.Objects.requireNonNull;
+
 import io.micrometer.core.instrument.FunctionCounter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.MultiGauge;
 import io.micrometer.core.instrument.Tags;
 import io.replog.core.stream.StreamName;
 import io.replog.node.claim.Claims;
+import io.replog.node.claim.PoolView.Name;
 import io.replog.node.claim.PoolView.Totals;
 import io.replog.observability.Meters;
 import jakarta.inject.Singleton;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -18,11 +26,14 @@ import java.util.stream.Collectors;
 @Singleton
 final class ClaimMetrics {
   private final Claims claims;
+  private final MeterRegistry registry;
   private final MultiGauge queued;
   private final List<PoolGauge> gauges = new ArrayList<>();
+  private final Map<Name, DropCounter> dropCounters = new HashMap<>();
 
   ClaimMetrics(Claims claims, MeterRegistry registry) {
     this.claims = claims;
+    this.registry = registry;
     FunctionCounter.builder(Meters.CLAIMS, claims, Claims::startedLeases)
         .description("Pages that this node has leased to workers as the active master")
         .register(registry);
@@ -33,25 +44,24 @@ final class ClaimMetrics {
         MultiGauge.builder(Meters.CLAIMS_QUEUED)
             .description("Streams that wait for a worker of the reader")
             .register(registry);
+    gauge(Meters.POOL_STREAMS, "Streams with a backlog for the reader", Totals::streams);
+    gauge(Meters.POOL_APPENDS, "Appends of the reader's backlog", Totals::appends);
+    gauge(Meters.POOL_FAILING, "Streams whose last attempt has failed", Totals::failing);
+    gauge(Meters.POOL_DEFERRED, "Streams whose job waits for its time", Totals::deferred);
+    gauge(Meters.POOL_PARKED, "Streams whose job waits for a retry or a skip", Totals::parked);
     gauge(
-        registry,
-        Meters.POOL_STREAMS,
-        "Streams with appends after the reader's position",
-        Totals::streams);
-    gauge(registry, Meters.POOL_APPENDS, "Appends after the reader's positions", Totals::appends);
-    gauge(registry, Meters.POOL_FAILING, "Streams whose last attempt has failed", Totals::failing);
-    gauge(
-        registry,
         Meters.POOL_OLDEST_WAIT,
         "Time since the master learned of the pool's oldest unfinished work",
         pool -> pool.oldestWaitMillis() / 1000.0);
   }
 
   /** Called before each scrape. */
-  void refresh() {
+  synchronized void refresh() {
     List<Totals> pools = new ArrayList<>(claims.totals());
+    List<Name> forgotten = claims.forgotten();
+    refreshDropCounters(pools, forgotten);
     // a forgotten pool reports 0, because ReplogPoolVanished fires if a backlog's gauge disappears
-    claims.forgotten().forEach(pool -> pools.add(Totals.empty(pool)));
+    forgotten.forEach(pool -> pools.add(Totals.empty(pool)));
     List<MultiGauge.Row<?>> rows = new ArrayList<>();
     pools.stream()
         .collect(Collectors.toMap(Totals::reader, Totals::queued, Long::sum))
@@ -62,21 +72,49 @@ final class ClaimMetrics {
     }
   }
 
-  private void gauge(
-      MeterRegistry registry, String name, String description, Function<Totals, Number> value) {
+  private void gauge(String name, String description, Function<Totals, Number> value) {
     gauges.add(
         new PoolGauge(MultiGauge.builder(name).description(description).register(registry), value));
+  }
+
+  /**
+   * A forgotten pool keeps its last count. A claim can bring that count back, and after a 0,
+   * Prometheus would take it for new drops.
+   */
+  private void refreshDropCounters(List<Totals> pools, List<Name> forgotten) {
+    Set<Name> outdated = new HashSet<>(dropCounters.keySet());
+    forgotten.forEach(outdated::remove);
+    for (Totals pool : pools) {
+      Name name = new Name(pool.reader(), pool.prefix());
+      outdated.remove(name);
+      dropCounters.computeIfAbsent(name, _ -> dropCounter(pool)).count().set(pool.dropped());
+    }
+    outdated.forEach(name -> registry.remove(requireNonNull(dropCounters.remove(name)).meter()));
+  }
+
+  private DropCounter dropCounter(Totals pool) {
+    AtomicLong count = new AtomicLong(pool.dropped());
+    return new DropCounter(
+        FunctionCounter.builder(Meters.POOL_DROPPED, count, AtomicLong::get)
+            .description("Unfinished appends that an expiry, a deletion, a cap or a cut has taken")
+            .tags(tags(pool))
+            .register(registry),
+        count);
   }
 
   private static Tags tags(String reader) {
     return Tags.of(Meters.READER, StreamName.toPath(reader));
   }
 
+  private static Tags tags(Totals pool) {
+    return tags(pool.reader()).and(Meters.PREFIX, StreamName.toPath(pool.prefix()));
+  }
+
   private record PoolGauge(MultiGauge meter, Function<Totals, Number> value) {
     MultiGauge.Row<?> row(Totals pool) {
-      return MultiGauge.Row.of(
-          tags(pool.reader()).and(Meters.PREFIX, StreamName.toPath(pool.prefix())),
-          value.apply(pool));
+      return MultiGauge.Row.of(tags(pool), value.apply(pool));
     }
   }
+
+  private record DropCounter(FunctionCounter meter, AtomicLong count) {}
 }

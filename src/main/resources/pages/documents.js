@@ -61,6 +61,9 @@
  * @property {number} appends
  * @property {number} running
  * @property {number} failing
+ * @property {number} [deferred] a master of 0.12.0 lacks this count and the next two
+ * @property {number} [parked]
+ * @property {number} [dropped]
  * @property {number} idleWorkers
  * @property {number} oldestWaitMs
  */
@@ -68,7 +71,7 @@
 /** @typedef {{reader: string, prefix: string, streams: number}} Unclaimed A reader that is behind without a pool, in GET /v1/pools. */
 
 /**
- * @typedef {object} Behind A stream with a backlog, in GET /v1/pools/READER.
+ * @typedef {object} Behind An unfinished stream, in GET /v1/pools/READER.
  * @property {string} name
  * @property {string} from
  * @property {number} lag

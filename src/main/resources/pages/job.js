@@ -1,10 +1,10 @@
 // @ts-check
-// One unfinished stream of a pool: its error, the append at its position, and the buttons that retry and skip it.
+// One unfinished stream of a pool: its error, the append at its position, and the buttons that retry, run and skip it.
 import { byId, h, option, say, short } from './dom.js';
 import { leader } from './cluster.js';
 import { duration, encodedName, number, textOf, valueLines } from './format.js';
 import { ask, askForBytes, json, Refused } from './nodes.js';
-import { refresh } from './pools.js';
+import { refresh, unfinished } from './pools.js';
 import { link } from './views.js';
 import { confirmed, empty, figures, note, status, update } from './widgets.js';
 
@@ -26,6 +26,8 @@ let append = { key: '', text: null, problem: null, isLoading: false };
 /** The pool and the stream to which the shown result of a retry or a skip belongs. */
 let resultOf = '';
 let isBusy = false;
+/** Whether the master that has last answered can defer jobs. */
+let hasDeferrals = false;
 
 const shownStream = () => pool?.behind.find(({ name }) => name === option('stream'));
 const place = () => JSON.stringify([option('reader'), option('prefix'), option('stream')]);
@@ -36,10 +38,16 @@ const messageOf = (failure) => short(failure instanceof Error ? failure.message 
 /** @param {Behind} stream */
 export function stateOf({ state, error }) {
   if (state === 'gone') return status('bad', 'append gone');
-  if (state === 'failing') return status('bad', 'failing');
+  if (state === 'failing' || state === 'parked') return status('bad', state);
   if (state === 'running') return error === undefined ? status('ok', 'running') : status('warn', 'trying again');
   return status('mute', state);
 }
+
+/**
+ * The master times only a backlog, and deferred and parked jobs are none.
+ * @param {Behind} stream
+ */
+export const waitOf = ({ state, sinceMs }) => (state === 'deferred' || state === 'parked' ? '–' : duration(sinceMs));
 
 /** @param {Behind} stream */
 async function readAppend({ name, from }) {
@@ -88,28 +96,38 @@ function cutNote() {
 const mayBeGood = ({ failedAlone, state }) => !failedAlone && state !== 'gone';
 
 /** @param {Behind} stream */
+const maySkip = (stream) => stream.state === 'parked' || !mayBeGood(stream);
+
+/** @param {Behind} stream */
+function advice(stream) {
+  if (stream.state === 'parked') return 'This job holds back its stream until you retry or skip it. ';
+  if (stream.state === 'deferred') return 'A worker has deferred this job. It returns by itself. ';
+  return mayBeGood(stream) && (stream.error === undefined
+    ? 'You can skip this append once it has failed alone. '
+    : 'A later append may have caused the error. The next attempt gets this one alone. ');
+}
+
+/** @param {Behind} stream */
 function details(stream) {
-  const { name, lag, attempt, error, failedAlone, sinceMs, retryInMs, state } = stream;
+  const { name, lag, attempt, error, failedAlone, retryInMs, state } = stream;
   const hasFailed = error !== undefined || state === 'failing';
+  const isDeferred = state === 'deferred';
   return [
     figures([
       ['state', stateOf(stream)],
       ['backlog', number(lag)],
-      ['waits', duration(sinceMs)],
+      ['waits', waitOf(stream)],
       ['attempt', attempt ? number(attempt) : '–'],
-      ['next attempt', retryInMs === undefined ? '–' : `in ${duration(retryInMs)}`],
+      [isDeferred ? 'due' : 'next attempt', retryInMs === undefined ? '–' : `in ${duration(retryInMs)}`],
     ]),
     h('div', {}, error !== undefined && [h('h3', {}, 'Last error'), block('Last error', short(error || 'The worker gave no reason.', Infinity), 'error')]),
-    h('h3', {}, failedAlone ? 'The append that fails' : `The next append${mayBeGood(stream) ? ', which may be a good one' : ''}`),
+    h('h3', {}, failedAlone ? 'The append that fails' : `The next append${mayBeGood(stream) && !isDeferred ? ', which may be a good one' : ''}`),
     appendBlock(),
     cutNote(),
-    h('p', { class: 'hint' }, mayBeGood(stream) && (error === undefined
-      ? 'You can skip this append once it has failed alone. '
-      : 'A later append may have caused the error. The next attempt gets this one alone. '),
-      link({ view: 'streams', prefix: name, stream: name }, {}, 'Show the stream')),
+    h('p', { class: 'hint' }, advice(stream), link({ view: 'streams', prefix: name, stream: name }, {}, 'Show the stream')),
     h('div', { class: 'buttons' },
-      h('button', { type: 'button', id: 'retry', disabled: isBusy || !hasFailed }, 'Retry now …'),
-      h('button', { type: 'button', id: 'skip', class: 'second danger', disabled: isBusy || mayBeGood(stream) }, 'Skip …')),
+      h('button', { type: 'button', id: 'retry', disabled: isBusy || !(hasFailed || isDeferred) }, isDeferred ? 'Run now …' : 'Retry now …'),
+      h('button', { type: 'button', id: 'skip', class: 'second danger', disabled: isBusy || !maySkip(stream) }, 'Skip …')),
   ];
 }
 
@@ -121,13 +139,14 @@ function drawStream() {
   update(byId('h-job'), name === null ? 'Retry or skip' : short(name, Infinity));
   if (stream) update(byId('job'), details(stream));
   else if (name === null) update(byId('job'), empty('Choose a stream to read its error and its next append.'));
-  else if (pool && pool.behind.length < pool.streams) update(byId('job'), empty('This stream is not among the most urgent ones of the pool.'));
+  else if (pool && pool.behind.length < unfinished(pool)) update(byId('job'), empty('This stream is not among the listed ones of the pool.'));
   else update(byId('job'), empty('The pool has nothing left to do in this stream.'));
 }
 
 /** @param {Pool & {behind: Behind[]} | null} chosen */
 export function draw(chosen) {
   pool = chosen;
+  if (chosen) hasDeferrals = chosen.deferred !== undefined;
   const stream = shownStream();
   if (stream) loadAppend(stream);
   else append = { key: '', text: null, problem: null, isLoading: false }; // a new stream can get its name, and begins at -1 too
@@ -144,8 +163,13 @@ export function reveal() {
 function question(action, reader, stream) {
   const { name, state } = stream;
   const [who, what] = [short(reader, Infinity), short(name, Infinity)];
+  if (action === 'retry' && state === 'deferred') {
+    const text = [h('p', {}, `The job is due in ${duration(stream.retryInMs ?? 0)}. The next free worker of ${who} gets it now instead.`), appendBlock()];
+    return confirmed({ title: `Run ${what} now?`, text, action: 'Run', isFinal: true });
+  }
   if (action === 'retry') {
-    const text = [h('p', {}, `The pause ends, and the next free worker of ${who} gets the stream again.`)];
+    const change = state === 'parked' ? 'The job gets all its attempts back' : 'The pause ends';
+    const text = [h('p', {}, `${change}, and the next free worker of ${who} gets the stream again.`)];
     return confirmed({ title: `Retry ${what} now?`, text, action: 'Retry', isFinal: false });
   }
   const text = state === 'gone'
@@ -155,13 +179,15 @@ function question(action, reader, stream) {
 }
 
 /** @type {(action: 'retry' | 'skip', reader: string, stream: Behind) => Promise<HTMLElement>} */
-async function send(action, reader, { name, from }) {
+async function send(action, reader, { name, from, state }) {
+  // A retry must not start a job that a worker has deferred meanwhile. A master of 0.12.0 defers none, and rejects the member.
+  const guard = action === 'retry' && state !== 'deferred' && hasDeferrals && { onlyFailed: true };
   try {
-    const request = { ...json('POST', { action, from }), signal: AbortSignal.timeout(LONGEST_WAIT) };
+    const request = { ...json('POST', { action, from, ...guard }), signal: AbortSignal.timeout(LONGEST_WAIT) };
     await ask(leader(), `v1/leases/${encodeURIComponent(reader)}/${encodedName(name)}`, request);
     return action === 'skip'
       ? note('ok', 'Skipped.', 'The workers go on with the next append.')
-      : note('ok', 'Retried.', 'The next free worker gets the stream.');
+      : note('ok', state === 'deferred' ? 'The job is due.' : 'Retried.', 'The next free worker gets the stream.');
   } catch (failure) {
     const code = failure instanceof Refused ? failure.status : null;
     if (code === 412) return note('warn', 'Nothing was changed.', 'The position has moved since you looked at the stream.');

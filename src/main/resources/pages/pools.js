@@ -11,6 +11,8 @@ import { onArrival, view } from './views.js';
 const EVERY = 1000;
 const WHEN_REFUSED = 10_000;
 const LONGEST_WAIT = 10_000;
+/** The master scans all streams of a pool to list the deferred ones, so the page asks for them less often. */
+const DEFERRED_EVERY = 5000;
 /** Work counts as stuck after this time without any worker, and after the longer one in any case. */
 const WITHOUT_WORKER = 60_000;
 const TOO_LONG = 900_000;
@@ -25,12 +27,20 @@ export const pools = { list: null, unclaimed: [], chosen: null, problem: null, i
 
 const changes = new EventTarget();
 let wake = () => {};
+/**
+ * The last list of deferred streams, with its path and the time of its arrival.
+ * @type {{path: string, at: number, behind: Behind[]} | null}
+ */
+let lastDeferred = null;
 
 /** @param {() => void} listener */
 export const onPools = (listener) => changes.addEventListener('change', listener);
 
 /** Asks the master again at once. */
-export const refresh = () => wake();
+export function refresh() {
+  lastDeferred = null;
+  wake();
+}
 
 /** @param {{reader: string, prefix: string}} pool */
 export const nameOf = ({ reader, prefix }) => `${reader} · ${prefix}*`;
@@ -44,8 +54,18 @@ export const hasNoWorker = (pool) => pool.running + pool.idleWorkers === 0;
  */
 export const isLate = (pool) => pool.failing === 0 && pool.oldestWaitMs >= (hasNoWorker(pool) ? WITHOUT_WORKER : TOO_LONG);
 
+/**
+ * The number of streams with a backlog, a deferred job or a parked job.
+ * @param {Pool} pool
+ */
+export const unfinished = ({ streams, deferred = 0, parked = 0 }) => streams + deferred + parked;
+
 /** @param {Pool} pool */
-const urgency = (pool) => (pool.failing > 0 ? 2 : Number(isLate(pool)));
+function urgency(pool) {
+  if (pool.failing > 0 || pool.parked) return 3;
+  if (isLate(pool)) return 2;
+  return pool.dropped ? 1 : 0;
+}
 
 /** The pool in the page's address, or else the most urgent one. */
 export function wantedPool() {
@@ -55,6 +75,35 @@ export function wantedPool() {
 
 /** @param {string} path */
 const read = async (path) => (await ask(leader(), path, { signal: AbortSignal.timeout(LONGEST_WAIT) })).body;
+
+/** @type {(path: string) => Promise<Behind[]>} */
+async function readDeferred(path) {
+  if (lastDeferred?.path !== path || performance.now() - lastDeferred.at >= DEFERRED_EVERY) {
+    const { behind } = await read(`${path}&state=deferred`);
+    lastDeferred = { path, at: performance.now(), behind };
+  }
+  const age = performance.now() - lastDeferred.at;
+  return lastDeferred.behind.filter(({ state }) => state === 'deferred')
+    .map((stream) => ({ ...stream, retryInMs: Math.max(0, (stream.retryInMs ?? 0) - age) }))
+    .toSorted((one, other) => one.retryInMs - other.retryInMs);
+}
+
+/**
+ * Reads a pool, and adds its deferred streams, which the master lists only on request.
+ * @type {(name: {reader: string, prefix: string}) => Promise<Pool & {behind: Behind[]}>}
+ */
+async function readPool({ reader, prefix }) {
+  const path = `v1/pools/${encodeURIComponent(reader)}?prefix=${encodeURIComponent(prefix)}`;
+  /** @type {Pool & {behind: Behind[]}} */
+  const pool = await read(path);
+  if (!pool.deferred) {
+    lastDeferred = null;
+    return pool;
+  }
+  const listed = new Set(pool.behind.map(({ name }) => name));
+  const deferred = (await readDeferred(path)).filter(({ name }) => !listed.has(name));
+  return { ...pool, behind: [...pool.behind, ...deferred] };
+}
 
 /** @param {unknown} failure */
 function explain(failure) {
@@ -78,7 +127,7 @@ async function load() {
     pools.list = found.list;
     noteBacklogs(new Map(list.map((pool) => [nameOf(pool), pool.appends])));
     const wanted = view() === 'workers' && wantedPool();
-    if (wanted) found.chosen = await read(`v1/pools/${encodeURIComponent(wanted.reader)}?prefix=${encodeURIComponent(wanted.prefix)}`);
+    if (wanted) found.chosen = await readPool(wanted);
     Object.assign(pools, found);
   } catch (failure) {
     Object.assign(pools, found);

@@ -10,7 +10,8 @@ import { SIGNS, status, update } from './widgets.js';
 
 /** @import { ClusterDocument, Pool, Problem } from './documents.js' */
 /** @import { Place } from './views.js' */
-/** @typedef {[tone: 'bad' | 'warn', text: string, place: Place] | false | undefined} Finding */
+/** @import { Tone } from './widgets.js' */
+/** @typedef {[tone: Tone, text: string, place: Place] | false | undefined} Finding */
 
 const LONGEST_SUMMARY = 200;
 const LONGEST_TEXT = 2000;
@@ -103,20 +104,35 @@ function ofUnreached(listed) {
  */
 const ofDeposed = () => nodes().filter(({ deposed }) => deposed).map(({ id }) => ['bad', `${id} believes that it leads`, { view: 'replication' }]);
 
+/** @type {(some: Pool[]) => string} */
+const where = (some) => (some.length === 1 ? short(some[0].reader, 30) : count(some.length, 'pool'));
+
+/** @type {(some: {reader: string, prefix: string}[]) => Place} */
+const placeOf = ([{ reader, prefix }]) => ({ view: 'workers', reader, prefix });
+
+/**
+ * Sums one count over the pools, as in "2 jobs parked in mailer".
+ * @type {(tone: Tone, field: 'failing' | 'parked' | 'dropped' | 'deferred', noun: string, state: string) => Finding}
+ */
+function total(tone, field, noun, state) {
+  const some = pools.list?.filter((pool) => pool[field]) ?? [];
+  const sum = some.reduce((before, pool) => before + (pool[field] ?? 0), 0);
+  return sum > 0 && [tone, `${count(sum, noun)} ${state} in ${where(some)}`, placeOf(some)];
+}
+
+/** What the header names although it is not stuck. */
+const ofOtherJobs = () => [total('warn', 'dropped', 'append', 'dropped'), total('mute', 'deferred', 'job', 'deferred')];
+
 /** @returns {Finding[]} */
 function ofWorkers() {
   if (pools.list === null) return [pools.isFailure && cluster.lead !== null && ['warn', 'The pools are unknown', { view: 'workers' }]];
-  /** @type {(some: Pool[]) => string} */
-  const where = (some) => (some.length === 1 ? short(some[0].reader, 30) : count(some.length, 'pool'));
-  /** @type {(some: {reader: string, prefix: string}[]) => Place} */
-  const place = ([{ reader, prefix }]) => ({ view: 'workers', reader, prefix });
-  const failing = pools.list.filter((pool) => pool.failing > 0);
   const late = pools.list.filter(isLate);
   const { unclaimed = [] } = pools;
   return [
-    failing.length > 0 && ['bad', `${count(failing.reduce((sum, pool) => sum + pool.failing, 0), 'stream')} stuck in ${where(failing)}`, place(failing)],
-    late.length > 0 && ['warn', `Work waits ${duration(Math.max(...late.map((pool) => pool.oldestWaitMs)))} in ${where(late)}`, place(late)],
-    unclaimed.length > 0 && ['warn', `Work may wait for ${unclaimed.length === 1 ? short(unclaimed[0].reader, 30) : count(unclaimed.length, 'reader')}`, place(unclaimed)],
+    total('bad', 'failing', 'stream', 'stuck'),
+    total('bad', 'parked', 'job', 'parked'),
+    late.length > 0 && ['warn', `Work waits ${duration(Math.max(...late.map((pool) => pool.oldestWaitMs)))} in ${where(late)}`, placeOf(late)],
+    unclaimed.length > 0 && ['warn', `Work may wait for ${unclaimed.length === 1 ? short(unclaimed[0].reader, 30) : count(unclaimed.length, 'reader')}`, placeOf(unclaimed)],
   ];
 }
 
@@ -146,8 +162,9 @@ function draw() {
   panel.hidden = explained.length === 0;
   update(panel, explained.map(explanation));
   const found = all.filter((finding) => Array.isArray(finding)).toSorted(([one], [other]) => one.localeCompare(other));
+  const others = isKnown || cluster.denied !== null ? ofOtherJobs().filter((finding) => Array.isArray(finding)) : [];
   update(byId('stuck'),
-    found.map(([tone, text, place]) => h('li', { class: tone }, link(place, {}, h('span', { 'aria-hidden': 'true' }, `${SIGNS[tone]} `), text))),
+    [...found, ...others].map(([tone, text, place]) => h('li', { class: tone }, link(place, {}, h('span', { 'aria-hidden': 'true' }, `${SIGNS[tone]} `), text))),
     isKnown && found.length === 0 && pools.list !== null && areAllAsked() && h('li', { class: 'mute' }, status('ok', ''), 'Nothing is stuck'));
   const severe = found.filter(([tone]) => tone === 'bad').map(([, text]) => text);
   if (severe.length > announced) say(severe.join('. '));

@@ -4,7 +4,7 @@ import { byId, h, option, short } from './dom.js';
 import { count, duration, number } from './format.js';
 import * as job from './job.js';
 import { drawBacklogs } from './plots.js';
-import { hasNoWorker, isLate, nameOf, onPools, pools, wantedPool } from './pools.js';
+import { hasNoWorker, isLate, nameOf, onPools, pools, unfinished, wantedPool } from './pools.js';
 import { link, onArrival, view } from './views.js';
 import { cell, empty, note, status, table, update } from './widgets.js';
 
@@ -16,12 +16,27 @@ let isPoolClicked = false;
 /** @type {(one: {reader: string, prefix: string}, other: {reader: string, prefix: string} | null) => boolean} */
 const isSame = (one, other) => one.reader === other?.reader && one.prefix === other.prefix;
 
+/**
+ * The state of the backlog. It is never green beside a parked job, and a pool that has lost appends is not up to date.
+ * @param {Pool} pool
+ */
+function backlogState(pool) {
+  const { streams, failing, deferred, parked, dropped } = pool;
+  if (failing > 0) return status('bad', `${number(failing)} stuck`);
+  if (streams === 0) return !parked && !dropped && status('ok', deferred ? 'nothing due' : 'up to date');
+  if (hasNoWorker(pool)) return status('warn', 'no worker');
+  return isLate(pool) ? status('warn', 'behind') : !parked && status('ok', 'working');
+}
+
 /** @param {Pool} pool */
 function stateOf(pool) {
-  if (pool.failing > 0) return status('bad', `${number(pool.failing)} stuck`);
-  if (pool.streams === 0) return status('ok', 'up to date');
-  if (hasNoWorker(pool)) return status('warn', 'no worker');
-  return isLate(pool) ? status('warn', 'behind') : status('ok', 'working');
+  const { deferred = 0, parked = 0, dropped = 0 } = pool;
+  return [
+    parked > 0 && status('bad', `${number(parked)} parked`),
+    backlogState(pool),
+    dropped > 0 && status('warn', `${count(dropped, 'append')} dropped`),
+    deferred > 0 && status('mute', `${number(deferred)} deferred`),
+  ].map((line) => line && h('div', {}, line));
 }
 
 /** @param {Pool} pool */
@@ -45,10 +60,11 @@ function streamRow({ reader, prefix }, stream) {
     h('th', { scope: 'row' },
       link({ view: 'workers', reader, prefix, stream: stream.name }, { 'aria-current': isChosen && 'true' }, short(stream.name, Infinity)),
       stream.error && h('div', { class: 'mark cause' }, short(stream.error, 100))),
-    h('td', { class: 'state' }, job.stateOf(stream)),
+    h('td', { class: 'state' }, job.stateOf(stream),
+      stream.state === 'deferred' && h('div', { class: 'mark' }, `due in ${duration(stream.retryInMs ?? 0)}`)),
     cell('backlog', number(stream.lag)),
     cell('attempt', stream.attempt ? number(stream.attempt) : '–'),
-    cell('waits', duration(stream.sinceMs)));
+    cell('waits', job.waitOf(stream)));
 }
 
 /** @param {Unclaimed} work */
@@ -64,6 +80,31 @@ function poolList() {
     h('code', {}, 'replog stream work orders/ --reader mailer -- ./send-mail'));
 }
 
+/** @param {Pool & {behind: Behind[]}} pool */
+function streamCount(pool) {
+  const { behind, deferred = 0, parked = 0 } = pool;
+  const all = unfinished(pool);
+  const shown = deferred > 0 ? `${behind.length} of ${count(all, 'stream')}` : `The ${behind.length} most urgent of ${number(all)}`;
+  return [
+    behind.length < all ? shown : count(all, 'stream'),
+    parked > 0 && `${number(parked)} parked`,
+    deferred > 0 && `${number(deferred)} deferred`,
+  ].filter(Boolean).join(', ');
+}
+
+/** @param {Pool} pool */
+const droppedNote = ({ dropped = 0 }) => dropped > 0 && note('warn', `${count(dropped, 'append')} dropped:`,
+  'since this master has known the pool, an expiry, a deletion, a cap or a cut has taken work that no worker had finished.');
+
+/** @param {Pool & {behind: Behind[]}} pool */
+function streamList(pool) {
+  if (pool.behind.length > 0) {
+    return table(['stream and error', 'state', '#backlog', '#attempt', '#waits'], pool.behind.map((stream) => streamRow(pool, stream)));
+  }
+  if (unfinished(pool) > 0) return empty('Loading …');
+  return empty(pool.dropped ? 'No other append waits.' : 'The workers have finished every append.');
+}
+
 function draw() {
   if (view() !== 'workers') return;
   const { list, unclaimed = [], problem } = pools;
@@ -74,12 +115,9 @@ function draw() {
   if (list?.length) drawBacklogs([...new Set([...(chosen ? [chosen] : []), ...list.toSorted((a, b) => b.appends - a.appends)].map(nameOf))]);
   byId('behind-panel').hidden = chosen === null;
   if (chosen) {
-    const { behind, streams } = chosen;
     update(byId('h-behind'), 'Unfinished streams ', h('span', { class: 'unit' }, short(nameOf(chosen), Infinity)));
-    update(byId('behind-count'), behind.length < streams ? `The ${behind.length} most urgent of ${number(streams)}` : count(streams, 'stream'));
-    update(byId('behind'), behind.length === 0
-      ? empty('The workers have finished every append.')
-      : table(['stream and error', 'state', '#backlog', '#attempt', '#waits'], behind.map((stream) => streamRow(chosen, stream))));
+    update(byId('behind-count'), streamCount(chosen));
+    update(byId('behind'), h('div', {}, droppedNote(chosen)), streamList(chosen));
     if (isPoolClicked) byId('behind-panel').scrollIntoView({ block: 'nearest' });
     isPoolClicked = false;
   }

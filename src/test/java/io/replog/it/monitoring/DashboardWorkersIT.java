@@ -3,6 +3,7 @@ package io.replog.it.monitoring;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.microsoft.playwright.APIResponse;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
@@ -18,6 +19,7 @@ import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
 import java.net.URI;
 import java.nio.file.Path;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
@@ -146,6 +148,68 @@ class DashboardWorkersIT {
   }
 
   @Test
+  @Order(Integer.MAX_VALUE - 1) // the header keeps the dropped appends
+  void parkedDeferredAndDroppedJobsCountApartAndTheUserEndsTheirWaits() {
+    String timer = "hooks/" + MARKUP;
+    write(timer, "\"remind\"");
+    endLease(Map.of("action", "defer", "delayMs", 1_830_000));
+    open(cluster.secondary(0).url(), "?view=workers&reader=caller&prefix=hooks/");
+    Locator header = page.locator("#stuck");
+    Locator state = page.locator("#pools .chosen .state");
+    assertThat(header).containsText("1 job deferred in caller");
+    assertThat(header.locator(":is(.bad, .warn):has-text('caller')")).hasCount(0);
+    assertThat(state).containsText(Pattern.compile("nothing due.*1 deferred"));
+    assertThat(page.locator("#behind")).containsText(Pattern.compile("due in (30|29) min"));
+
+    for (String name : List.of("hooks/retry", "hooks/skip", "hooks/lose")) {
+      write(name, "\"first\"", "\"second\"");
+      endLease(Map.of("action", "park", "error", MARKUP));
+    }
+    assertThat(header.locator(".bad")).containsText("3 jobs parked in caller");
+    assertThat(header).not().containsText("Nothing is stuck");
+    assertThat(state).containsText("3 parked");
+    assertThat(state.locator(".ok")).hasCount(0);
+
+    master.delete("/v1/stream/hooks/lose").expect(204);
+    assertThat(header).containsText("2 appends dropped in caller");
+    assertThat(page.locator("#behind-count")).hasText("3 streams, 2 parked, 1 deferred");
+    choose("hooks/retry");
+    assertThat(page.locator("#job .error")).hasText(MARKUP);
+    assertThat(page.locator("body :is(img, script, b)")).hasCount(0);
+    Chromium.assertAccessibleAtEverySize(page, "jobs");
+    confirm("#retry");
+    assertThat(page.locator("#job-result")).containsText("Retried.");
+    assertThat(finish("caller", "hooks/").number("attempt")).isEqualTo(1);
+    assertThat(finish("caller", "hooks/").strings("messages")).containsExactly("second");
+
+    choose("hooks/skip");
+    confirm("#skip");
+    assertThat(page.locator("#job-result")).containsText("Skipped.");
+    assertThat(finish("caller", "hooks/").strings("messages")).containsExactly("second");
+
+    choose(timer);
+    assertThat(page.locator("#retry")).hasText("Run now …");
+    assertThat(page.locator("#skip")).isDisabled();
+    confirm("#retry");
+    assertThat(page.locator("#job-result")).containsText("The job is due.");
+    assertThat(finish("caller", "hooks/").strings("messages")).containsExactly("remind");
+
+    assertThat(state).hasText("! 2 appends dropped");
+    assertThat(page.locator("#behind")).containsText("No other append waits.");
+    assertThat(header).not().containsText(Pattern.compile("parked|deferred"));
+
+    answerAsTheLastVersion();
+    assertThat(state).hasText("✓ up to date");
+    write("hooks/old", "\"old\"");
+    failOnce("caller", "hooks/", "no answer");
+    choose("hooks/old");
+    assertThat(page.waitForRequest("**/v1/leases/**", () -> confirm("#retry")).postData())
+        .doesNotContain("onlyFailed");
+    assertThat(page.locator("#job-result")).containsText("Retried.");
+    finish("caller", "hooks/");
+  }
+
+  @Test
   void aSkipAfterAWorkerHasMovedOnSkipsNothing() {
     write("jobs/1", "\"first\"");
     Json first = claim("runner", "jobs/");
@@ -247,6 +311,22 @@ class DashboardWorkersIT {
     page = chromium.open(node.resolve("/" + query), 1280, ColorScheme.LIGHT);
   }
 
+  /** Takes the counts that a master of 0.12.0 lacks out of the page's responses. */
+  private void answerAsTheLastVersion() {
+    page.route(
+        Pattern.compile("/v1/pools"),
+        route -> {
+          APIResponse response = route.fetch();
+          String body = response.text().replaceAll("\"(deferred|parked|dropped)\":\\d+,", "");
+          route.fulfill(new Route.FulfillOptions().setResponse(response).setBody(body));
+        });
+  }
+
+  private void choose(String stream) {
+    page.locator("#behind a").getByText(stream).click();
+    assertThat(page.locator("#h-job")).hasText(stream);
+  }
+
   private void confirm(String button) {
     page.locator(button).click();
     page.locator("#question-yes").click();
@@ -285,6 +365,14 @@ class DashboardWorkersIT {
         Map.of(
             "action", "fail", "lease", claimed.text("lease"), "error", error, "pauseMs", 300_000);
     lease(reader, claimed.text("name"), body).expect(204);
+  }
+
+  /** Claims a page of the pool {@code caller}, and ends its lease with this action. */
+  private static void endLease(Map<String, ?> action) {
+    Json claimed = claim("caller", "hooks/");
+    Map<String, Object> body = new HashMap<>(action);
+    body.put("lease", claimed.text("lease"));
+    lease("caller", claimed.text("name"), body).expect(204);
   }
 
   private static Answer lease(String reader, String name, Map<String, ?> body) {

@@ -71,7 +71,7 @@ async function copy(client, name, withProducer) {
   return producer.close();
 }
 
-async function serve({ id, client: name, call, args, options: { deadlineMs, ...options } }) {
+async function serve({ id, client: name, call, args, options: { cancelMs, deadlineMs = cancelMs, ...options } }) {
   if (deadlineMs) options.signal = AbortSignal.timeout(deadlineMs);
   const client = clients.get(name);
   if (call === "connect") return connect(id, name, options);

@@ -43,13 +43,20 @@ class FalseError(Exception):
         return False
 
 
+class CancelledCall(Exception):
+    pass
+
+
 class Warnings(logging.Handler):
     def emit(self, record):
         say(id=0, event=record.getMessage())
 
 
-async def run(function, *args, **options):
+async def run(function, *args, cancel=None, **options):
+    """After `cancel` seconds, cancels the call. Nothing can cancel a blocking call, so that gets a deadline."""
     if IS_BLOCKING:
+        if cancel:
+            options["deadline"] = cancel
 
         def in_thread():
             result = function(*args, **options)
@@ -59,7 +66,13 @@ async def run(function, *args, **options):
     result = function(*args, **options)
     if isinstance(result, AsyncIterable):
         return [item async for item in result]
-    return await result if inspect.isawaitable(result) else result
+    async with asyncio.timeout(cancel) as timeout:
+        try:
+            return await result if inspect.isawaitable(result) else result
+        except asyncio.CancelledError:
+            if timeout.expired():
+                raise CancelledCall from None
+            raise
 
 
 def connect(id, name, tokens=None, **options):

@@ -1,6 +1,5 @@
 package io.replog.it.clients;
 
-import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
@@ -12,7 +11,6 @@ import io.replog.it.harness.Processes;
 import io.replog.it.harness.ReleasedJar;
 import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
-import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -25,7 +23,6 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import java.util.concurrent.Phaser;
 import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -43,8 +40,6 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("slow")
 @Timeout(600)
 class ClientProgramsIT {
-  private static final List<String> LIBRARIES =
-      List.of("blocking", "asyncio", "typescript", "java");
   private static final int SEEDS = 12;
 
   @RegisterExtension final Processes processes = Processes.ofOneTest();
@@ -72,7 +67,7 @@ class ClientProgramsIT {
   void eachProgramOfTheTableHasItsResultAlsoAtAReleasedNode(boolean isReleased) throws Exception {
     Json table = Json.parse(Files.readString(Path.of("src/test/resources/client-outcomes.json")));
     List<Run> runs = new ArrayList<>();
-    for (String library : LIBRARIES) {
+    for (String library : Libraries.NAMES) {
       PackageDriver shared = startDriver(library);
       for (Json one : table.list("programs")) {
         if (!(one.has("isForPackages") && library.equals("java"))
@@ -94,7 +89,7 @@ class ClientProgramsIT {
     long firstSeed = Long.getLong("seed", 1);
     List<Run> runs = new ArrayList<>();
     List<Set<String>> losses = new ArrayList<>();
-    for (String library : LIBRARIES) {
+    for (String library : Libraries.NAMES) {
       PackageDriver driver = startDriver(library);
       Set<String> noticed = ConcurrentHashMap.newKeySet();
       losses.add(noticed);
@@ -182,28 +177,7 @@ class ClientProgramsIT {
   }
 
   private PackageDriver startDriver(String library) throws IOException {
-    String[] command =
-        switch (library) {
-          case "typescript" -> new String[] {"node", "package-driver.js"};
-          case "java" ->
-              new String[] {
-                "" + Path.of(System.getProperty("java.home"), "bin", "java"),
-                "-XX:TieredStopAtLevel=1",
-                "-cp",
-                Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
-                    .map(entry -> "" + Path.of(entry).toAbsolutePath())
-                    .collect(joining(File.pathSeparator)),
-                JavaDriver.class.getName()
-              };
-          default ->
-              new String[] {
-                "" + PrintedPrograms.LIBRARIES.resolve("venv/bin/python"),
-                "package_driver.py",
-                library
-              };
-        };
-    Path errors = Files.createDirectories(processes.newDirectory("driver")).resolve(library);
-    drivers.add(new PackageDriver(library, errors, Map.of("no_proxy", "*"), command));
+    drivers.add(Libraries.startDriver(library, processes));
     return drivers.getLast();
   }
 }

@@ -11,20 +11,42 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.URI;
 import java.time.Duration;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Function;
 
-/** An HTTP proxy for one {@link ClientProgram}, whose steps say what happens to the requests. */
+/** An HTTP proxy whose test says what happens to the requests. */
 final class SteeredRelay implements AutoCloseable {
   private static final String NO_MASTER =
       "{\"type\":\"urn:replog:problem:not-active\",\"title\":\"No master\",\"status\":503}";
 
-  private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
+  private static final String TIMEOUT =
+      "HTTP/1.1 504 Timeout\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
+  private static final Duration SLOW = Duration.ofMillis(150);
+
+  /** What happens to a request. */
+  enum Fate {
+    PASS,
+    PASS_SLOWLY,
+    LOSE_REQUEST,
+    /** Closes the connection, and forwards the request after a later one. */
+    FORWARD_LATE,
+    LOSE_RESPONSE,
+    CUT_RESPONSE,
+    /** Forwards the request, and answers with a proxy's 504. */
+    TIME_OUT
+  }
+
+  private final ServerSocket listener = new ServerSocket(0, 500, InetAddress.getLoopbackAddress());
+  private final Queue<RawRequest> late = new ConcurrentLinkedQueue<>();
   private final AtomicInteger reads = new AtomicInteger();
   private final AtomicInteger generation = new AtomicInteger();
   private final AtomicBoolean losesResponse = new AtomicBoolean();
   private final AtomicReference<Runnable> afterRead = new AtomicReference<>(() -> {});
+  private volatile Function<RawRequest, Fate> fates = _ -> Fate.PASS;
   private volatile Duration delay = Duration.ZERO;
   private volatile boolean isStopped;
   private volatile int target;
@@ -69,7 +91,23 @@ final class SteeredRelay implements AutoCloseable {
     losesResponse.set(true);
   }
 
-  /** Renames all producers from now on, so that the stream knows none of them. */
+  /** Lets a function choose the fate of each request. Many threads call it at once. */
+  void steer(Function<RawRequest, Fate> choice) {
+    fates = choice;
+  }
+
+  /** Returns when no request with the fate {@link Fate#FORWARD_LATE} is left or under way. */
+  synchronized void forwardLateRequests() {
+    for (RawRequest request = late.poll(); request != null; request = late.poll()) {
+      try {
+        forward(request);
+      } catch (IOException _) {
+        // the node is down, so the request is lost
+      }
+    }
+  }
+
+  /** Renames the producer of each plain request from now on, so that no stream knows it. */
   void forgetProducers() {
     generation.incrementAndGet();
   }
@@ -82,18 +120,35 @@ final class SteeredRelay implements AutoCloseable {
   private void serve(Socket client) {
     try (client) {
       RawRequest request = RawRequest.read(new BufferedInputStream(client.getInputStream()));
-      Thread.sleep(delay);
+      Fate fate = fates.apply(request);
+      Thread.sleep(fate == Fate.PASS_SLOWLY ? SLOW : delay);
+      if (fate == Fate.FORWARD_LATE) {
+        late.add(request);
+      }
+      if (fate == Fate.FORWARD_LATE || fate == Fate.LOSE_REQUEST) {
+        return;
+      }
       String response = isStopped ? refusal() : forward(request);
       if (request.head().startsWith("GET /v1/stream/")) {
         reads.incrementAndGet();
         afterRead.getAndSet(() -> {}).run();
       }
       if (!request.head().startsWith("POST") || !losesResponse.getAndSet(false)) {
-        client.getOutputStream().write(response.getBytes(ISO_8859_1));
+        client.getOutputStream().write(deliveredPart(response, fate).getBytes(ISO_8859_1));
       }
     } catch (IOException | InterruptedException _) {
       // the client sees a lost response
     }
+    forwardLateRequests();
+  }
+
+  private static String deliveredPart(String response, Fate fate) {
+    return switch (fate) {
+      case LOSE_RESPONSE -> "";
+      case CUT_RESPONSE -> response.substring(0, response.length() * 9 / 10);
+      case TIME_OUT -> TIMEOUT;
+      default -> response;
+    };
   }
 
   /** Over HTTP/1.0, the response has a length, and ends with the connection. */
@@ -102,7 +157,7 @@ final class SteeredRelay implements AutoCloseable {
         request
             .head()
             .replaceFirst(" HTTP/1.1\r", " HTTP/1.0\r")
-            .replaceFirst("(?i)\nproducer-id: *", "$0" + generation.get() + "-")
+            .replaceFirst("(?i)\nproducer-id: *", "$0" + "x".repeat(generation.get()))
             // a receipt ends with the producer's id
             .replaceFirst("replog-receipt=[^& ]*", generation.get() == 0 ? "$0" : "$0AAAA");
     try (Socket node = new Socket(listener.getInetAddress(), target)) {

@@ -92,15 +92,16 @@ test("a caller that ends leaves alone: unsent before the request, and unknown af
 
 test("requests that hang hold up no later call, and end with their last caller", async (t) => {
   const [names, end] = [await streamsOf(12), new AbortController()];
-  const { url, requests, sockets } = await relay(t, (_, count) => (count <= 2 ? never() : undefined));
-  const client = connect({ urls: [url, NODE] });
+  const { url, requests } = await relay(t, (_, count) => (count <= 2 ? never() : undefined));
+  let open = 0; // the relay cannot count them, because a server of node:http on Bun misses the end of such a connection
+  const client = connect({ urls: [url, NODE], fetch: (...all) => (open++, fetch(...all).finally(() => open--)) });
   const hanging = namesOf(appendToAll(client, names.slice(0, 6), 1, { signal: end.signal }));
   await eventually(() => requests.length === 2);
-  const used = [...sockets];
   await Promise.all(appendToAll(client, names.slice(6)));
+  assert.equal(open, 2);
   end.abort();
   assert.deepEqual([await hanging, client.url], [Array(6).fill("OutcomeUnknownError"), NODE]);
-  await eventually(() => used.every((socket) => !sockets.has(socket)));
+  await eventually(() => open === 0);
 });
 
 test("each write inherits the fate of its request", async (t) => {
@@ -129,7 +130,8 @@ test("each write inherits the fate of its request", async (t) => {
 test("where the route is refused, writes go alone, and try it again after a minute", async (t) => {
   const now = performance.now.bind(performance);
   let laterMs = 0;
-  t.mock.method(performance, "now", () => now() + laterMs);
+  performance.now = () => now() + laterMs; // Bun has no t.mock
+  t.after(() => (performance.now = now));
   for (const refusal of [problem(404, "not-found"), problem(400, "invalid-request"), ...[301, 401, 403, 405, 413, 415].map(html)]) {
     const [names, { url, requests }] = [await streamsOf(4), await relay(t, (request) => (isShared(request) ? refusal : undefined))];
     const client = connect({ urls: url, patienceMs: 0 });

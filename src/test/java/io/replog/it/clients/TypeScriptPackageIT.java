@@ -87,7 +87,7 @@ class TypeScriptPackageIT {
   }
 
   @ParameterizedTest(name = "{0}")
-  @ValueSource(strings = {"outcomes.js", "failover.js", "history.js", "watch.js"})
+  @ValueSource(strings = {"outcomes.js", "failover.js", "history.js", "watch.js", "sharing.js"})
   void theOutcomesHoldOnBun(String file) {
     Processes.Finished run = passes("\"$BUN\" test --timeout 120000 ./package-tests/" + file);
 

@@ -107,9 +107,7 @@ final class AppendExchange<O> extends Exchange {
 
   @Override
   protected void onResponse(int status) {
-    if (status >= 500) {
-      write.onFailed(endpoint.renewals);
-    }
+    write.onResponse(status, endpoint.renewals);
   }
 
   @Override

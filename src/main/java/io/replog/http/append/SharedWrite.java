@@ -53,6 +53,9 @@ final class SharedWrite implements Write<List<StreamOutcome>> {
   /** One for each write. Known after {@link #parse}. */
   private List<Part> parts = List.of();
 
+  /** The streams of the writes whose results have a status from 500 on. */
+  private final List<String> failedStreams = new ArrayList<>();
+
   private boolean isAtomic;
   private boolean mayBeOvertaken;
 
@@ -144,6 +147,15 @@ final class SharedWrite implements Write<List<StreamOutcome>> {
   }
 
   @Override
+  public void onResponse(int status, Renewals renewals) {
+    if (status >= 500) {
+      onFailed(renewals);
+    } else {
+      failedStreams.forEach(renewals::renew);
+    }
+  }
+
+  @Override
   public void onFailed(Renewals renewals) {
     for (Part part : parts) {
       if (part instanceof Submitted(StreamAnswer answer, _)) {
@@ -213,7 +225,12 @@ final class SharedWrite implements Write<List<StreamOutcome>> {
   private MutableHttpResponse<?> respond(
       Submitted part, StreamOutcome outcome, Measurement measurement) {
     StreamAnswer answer = part.answer();
-    return answer.respond(outcome, node, measurement.ofPart(answer.hasData() ? 1 : 0, part.size()));
+    MutableHttpResponse<?> response =
+        answer.respond(outcome, node, measurement.ofPart(answer.hasData() ? 1 : 0, part.size()));
+    if (response.code() >= 500) {
+      failedStreams.add(answer.name());
+    }
+    return response;
   }
 
   private static Node.Cancellable submitNothing(

@@ -56,6 +56,13 @@ interface Write<O> {
   /** Called if the write fails through no fault of its client, also before it reaches a master. */
   default void onFailed(Renewals renewals) {}
 
+  /** Called with the status of the response. */
+  default void onResponse(int status, Renewals renewals) {
+    if (status >= 500) {
+      onFailed(renewals);
+    }
+  }
+
   /** Called when the response is sent, or the connection is closed. */
   default void release() {}
 

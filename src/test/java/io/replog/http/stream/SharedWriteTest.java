@@ -180,6 +180,14 @@ class SharedWriteTest {
   }
 
   @Test
+  void aWriteThatFailsAloneRenewsItsStream() {
+    streams.outcomes.put("busy", StreamOutcome.refused(new Refusal.Overloaded(1)));
+
+    assertThat(statuses(write(GOOD, "{'stream':'busy','append':[1]}"))).containsExactly(204, 503);
+    await().untilAsserted(() -> assertThat(streams.renewed).contains("busy"));
+  }
+
+  @Test
   void aStandbyForwardsOnlyARequestOfWhichItHasTakenNothing() throws IOException {
     try (Api standby = Api.holding(Duration.ofMinutes(1))) {
       standby.node.view = FakeNode.view(NodeRole.STANDBY, List.of());

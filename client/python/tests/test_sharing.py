@@ -164,6 +164,22 @@ class Blocking(Test):
             self.assertEqual((len(relay.requests), len(shared(relay))), (5, 1))
             self.assertEqual(self.values(self.names[0]), [self.names[0]] * (number + 1))
 
+    def test_appends_get_past_a_proxy_that_answers_the_route_with_a_page(self):
+        page = Reply(200, {"Content-Type": "text/html"}, b"<html>")
+        _, futures = self.together(lambda one: page if one.path == WRITES else one.forward(), *self.appends())
+        self.assert_stored_once(futures)
+
+    def test_creations_go_alone_after_a_proxy_has_failed_their_shared_request(self):
+        def answer(request):
+            return Reply(503) if request.path == WRITES and b'"create"' in request.body else request.forward()
+
+        names = [f"{self.name}/new/{number}" for number in range(3)]
+        client = self.client(self.relay(answer).url, patience=5)
+        with mock.patch("replog._sharing.Pool._are_enough", lambda _, waiting: waiting >= 3):
+            for future in [background(client.append, name, 1, create=True) for name in names]:
+                future.result(WAIT)
+        self.assertEqual([self.values(name) for name in names], [[1]] * 3)
+
     def test_the_route_is_tried_again_later(self):
         relay = self.relay(first_then_node(lambda _: Reply(404), path=WRITES))
         with mock.patch("replog._cluster._TIME_WITHOUT_SHARING", 0):

@@ -358,6 +358,8 @@ class Cluster:
                 self.put_last(url)
         if isinstance(answer, Failure):
             result: T | Failure = answer.for_stream(request.stream)
+            if not is_from_node(answer.error.problem):  # the route may be the cause: a proxy may have no server for it
+                request.write = None
         else:
             result = self._judge(url, request, cast("httpx.Response", answer), parse)
         _note_doubt(request, result, stopwatch)
@@ -380,9 +382,11 @@ class Cluster:
             return [None] * len(writes)
         if not isinstance(result, Failure):
             return result
-        if result.is_unknown or isinstance(result.error, UnavailableError) or result.error.status == 401:
+        if isinstance(result.error, UnavailableError) or result.error.status in (401, 500):
             return [result] * len(writes)
         self._shares_from[url] = time.monotonic() + _TIME_WITHOUT_SHARING  # an older node or a proxy refuses the route
+        if result.is_unknown:  # a proxy may also answer with a page and 200
+            return [Failure(UnavailableError(str(result.error)), is_unknown=True)] * len(writes)
         return [None] * len(writes)
 
     async def _attempt_in_lane[T](

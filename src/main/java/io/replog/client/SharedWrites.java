@@ -123,10 +123,13 @@ final class SharedWrites {
         return post(writes).stream().<Outcome>map(Outcome.Answered::new).toList();
       }
     } catch (ClientException e) {
+      // a proxy may also answer the route with a page and 200
+      if (refusesRoute(e) || e instanceof BadAnswerException) {
+        refused = Moment.now();
+      }
       if (!refusesRoute(e)) {
         return Collections.nCopies(writes.size(), new Outcome.Failed(e));
       }
-      refused = Moment.now();
     }
     return Collections.nCopies(writes.size(), new Outcome.Alone());
   }

@@ -161,6 +161,25 @@ class SharedWritesTest {
     assertThat(shared()).isNotEmpty().hasSize(refusals);
   }
 
+  @Test
+  void afterAPageInPlaceOfResultsLaterWritesGoAlone() throws Exception {
+    route = _ -> new Response(200, "text/html", "<html>", Map.of());
+    atOnce(
+        1,
+        i -> {
+          try {
+            append("s" + i);
+          } catch (ClientException e) {
+            assertThat(e.isOutcomeUnknown()).isTrue();
+          }
+        });
+    int pages = shared().size();
+
+    atOnce(1, i -> assertThat(append("s" + i)).isEqualTo("end-s" + i));
+
+    assertThat(shared()).isNotEmpty().hasSize(pages);
+  }
+
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
   void afterALostOrIncompleteResponseOnlyAppendsWithAKeyAreRepeated(boolean isLost)

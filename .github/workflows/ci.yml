@@ -117,7 +117,7 @@ jobs:
         run: |
           mkdir bin helm4
           curl -fsSL https://get.helm.sh/helm-v3.19.0-linux-amd64.tar.gz | tar -xzC bin --strip-components 1
-          curl -fsSL https://get.helm.sh/helm-v4.1.3-linux-amd64.tar.gz | tar -xzC helm4 --strip-components 1
+          curl -fsSL https://get.helm.sh/helm-v4.2.0-linux-amd64.tar.gz | tar -xzC helm4 --strip-components 1
           curl -fsSLo bin/skaffold https://storage.googleapis.com/skaffold/releases/v2.19.0/skaffold-linux-amd64
           chmod +x bin/skaffold
           echo "$PWD/bin" >>"$GITHUB_PATH"

@@ -1,5 +1,6 @@
 package io.replog.client;
 
+import java.util.List;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -13,6 +14,17 @@ import org.jspecify.annotations.Nullable;
  * @param skipped how many appends the stream had lost before a new reader's first page
  */
 public record Claim(String stream, String from, StreamPage page, long attempt, long skipped) {
+  /**
+   * Commits writes together with the position after this page, so that they happen exactly once.
+   * Call it in the handler, on its thread. After a refusal, the handler may call it again.
+   *
+   * @throws CommitRefusedException also if another worker has finished the page. Let that one
+   *     pass, and the worker reports it to {@link Handler#onConflict}
+   */
+  public void finish(List<Write> writes) throws ClientException {
+    Finish.commit(this, writes);
+  }
+
   /**
    * The settings of a worker.
    *

@@ -99,8 +99,9 @@ final class Job {
 
   private Result attempt(Claim claim, Lease lease) throws ClientException {
     Result result = Result.FAILED;
+    Finish finish = new Finish(retries, reader, claim);
     try {
-      result = handle(claim, lease);
+      result = handle(claim, lease, finish);
       listener.onHandlerEnd(result == Result.DONE_AND_STOP);
     } catch (Wait wait) {
       if (thread.stopReason() == null) {
@@ -109,6 +110,12 @@ final class Job {
         return Result.FAILED;
       }
     } catch (Throwable e) {
+      CommitRefusedException conflict = finish.conflict();
+      if (conflict != null && e.equals(conflict)) {
+        listener.onHandlerEnd(false);
+        handler.onConflict(claim, conflict);
+        return Result.FAILED;
+      }
       // a handler that was told to stop may do so by throwing
       if (thread.stopReason() == null || e instanceof Error) {
         boolean endsWork = !options.goesOn() || e instanceof Error;
@@ -123,6 +130,9 @@ final class Job {
         handler.onWarning(claim.stream(), "attempt " + claim.attempt() + " has failed", e);
         return Result.FAILED;
       }
+    }
+    if (finish.isSentOrDone()) {
+      return result;
     }
     Stop stop = thread.stopReason();
     if (stop == Stop.DRAINED) {
@@ -139,13 +149,13 @@ final class Job {
     return result;
   }
 
-  private Result handle(Claim claim, Lease lease) throws ClientException {
+  private Result handle(Claim claim, Lease lease, Finish finish) throws ClientException {
     List<Future<?>> tasks = new ArrayList<>();
     try {
       long third = options.claims().lease().toNanos() / 3;
       AtomicBoolean hasWarned = new AtomicBoolean();
       tasks.add(
-          timers.scheduleWithFixedDelay(() -> renew(lease, hasWarned), third, third, NANOSECONDS));
+          timers.scheduleWithFixedDelay(() -> renew(lease, finish, hasWarned), third, third, NANOSECONDS));
       Duration limit = options.timeLimit();
       if (limit != null) {
         String why = "attempt " + claim.attempt() + " has reached the time limit, and is stopped";
@@ -153,16 +163,16 @@ final class Job {
             timers.schedule(
                 () -> stop(lease, Stop.TIME_LIMIT, why), NANOSECONDS.convert(limit), NANOSECONDS));
       }
-      return requireNonNull(handler.handle(claim));
+      return requireNonNull(ScopedValue.where(Finish.OF_HANDLER, finish).call(() -> handler.handle(claim)));
     } finally {
       thread.beginReport();
       tasks.forEach(task -> task.cancel(true));
     }
   }
 
-  private void renew(Lease lease, AtomicBoolean hasWarned) {
+  private void renew(Lease lease, Finish finish, AtomicBoolean hasWarned) {
     try {
-      if (thread.stopReason() != Stop.LEASE_LOST && !lease.renew()) {
+      if (thread.stopReason() != Stop.LEASE_LOST && !lease.renew() && !finish.isSentOrDone()) {
         stop(
             lease,
             Stop.LEASE_LOST,

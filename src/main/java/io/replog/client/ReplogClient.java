@@ -326,6 +326,17 @@ public final class ReplogClient implements AutoCloseable {
     return new Pools(patient(failover));
   }
 
+  /**
+   * Stores up to 100 writes to several streams: all of them or none, and once.
+   *
+   * @return for each write, the offset of its stream's end. That is empty for a position, and for
+   *     all writes if an earlier attempt, or an earlier commit with the same key, has stored them
+   * @throws CommitRefusedException if a write has failed
+   */
+  public List<String> commit(List<Write> writes) throws ClientException {
+    return new Commit(patient(Failover.DEFAULT), writes, false).run();
+  }
+
   /** Passes the streams whose names begin with a prefix to the consumer, in order. */
   public void streams(String prefix, Consumer<ListedStream> each) throws ClientException {
     streamsWithLosses(prefix, listed -> each.accept(listed.stream()));

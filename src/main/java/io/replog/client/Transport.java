@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 final class Transport implements AutoCloseable {
   static final String READINESS = "/health/readiness";
 
-  private static final int MAX_PROBLEM = 1 << 16;
+  private static final int MAX_PROBLEM = 1 << 18;
 
   /** Longest response that is read at once, in bytes. A command starts with 48 MiB of heap. */
   private static final int MAX_BODY = 4 << 20;
@@ -373,7 +373,7 @@ final class Transport implements AutoCloseable {
         Problem problem = Problem.of(document, status);
         if (Problem.isOfNode(document)
             || !(mayFollowForwarding(status) || VERDICTS.contains(status))) {
-          return new ProblemException(problem);
+          return CommitRefusedException.orPlain(document, problem);
         }
         why = "another server says: " + problem.title();
       } catch (IOException e) {

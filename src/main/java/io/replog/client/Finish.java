@@ -1,0 +1,67 @@
+package io.replog.client;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** What {@link Claim#finish} has done for one attempt at a job. */
+final class Finish {
+  /** Bound on the thread of a handler. */
+  static final ScopedValue<Finish> OF_HANDLER = ScopedValue.newInstance();
+
+  private final Retries retries;
+  private final String reader;
+  private final Claim claim;
+  private volatile boolean isSentOrDone;
+  private @Nullable CommitRefusedException conflict;
+
+  Finish(Retries retries, String reader, Claim claim) {
+    this.retries = retries;
+    this.reader = reader;
+    this.claim = claim;
+  }
+
+  static void commit(Claim claim, List<Write> effects) throws ClientException {
+    if (!OF_HANDLER.isBound() || !OF_HANDLER.get().claim.equals(claim)) {
+      throw new IllegalStateException("only its handler's thread can finish a job");
+    }
+    OF_HANDLER.get().commit(effects);
+  }
+
+  /** Returns whether the end of the lease is, or may be, the handler's own doing. */
+  boolean isSentOrDone() {
+    return isSentOrDone;
+  }
+
+  /** Returns the error which says that the job was no longer this worker's, or null. */
+  @Nullable CommitRefusedException conflict() {
+    return conflict;
+  }
+
+  private void commit(List<Write> effects) throws ClientException {
+    if (isSentOrDone) {
+      throw new IllegalStateException("the job is finished already");
+    }
+    List<Write> writes = new ArrayList<>(effects);
+    writes.add(Write.position(claim.stream(), reader, claim.from(), claim.page().nextOffset()));
+    Commit commit = new Commit(retries, writes, true);
+    isSentOrDone = true;
+    try {
+      var _ = commit.run();
+    } catch (ClientException e) {
+      // after a lost response, this worker or its successor has finished the job
+      if (!(e.isOutcomeUnknown() && hasLostPosition(e.getCause(), effects.size()))) {
+        isSentOrDone = false;
+        conflict = hasLostPosition(e, effects.size()) ? (CommitRefusedException) e : null;
+        throw e;
+      }
+    }
+  }
+
+  private static boolean hasLostPosition(@Nullable Throwable failure, int index) {
+    Problem problem =
+        failure instanceof CommitRefusedException refused ? refused.failures().get(index) : null;
+    return problem != null && Set.of(404, 410, 412).contains(problem.status());
+  }
+}

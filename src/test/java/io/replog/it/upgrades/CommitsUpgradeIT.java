@@ -1,0 +1,145 @@
+package io.replog.it.upgrades;
+
+import java.time.Duration;
+import io.replog.client.Worker;
+import java.util.concurrent.atomic.AtomicReference;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import io.replog.client.Claim;
+import io.replog.client.ClientException;
+import io.replog.client.CommitRefusedException;
+import io.replog.client.NamedStream.AppendOptions;
+import io.replog.client.ProblemException;
+import io.replog.client.ReplogClient;
+import io.replog.client.Write;
+import io.replog.it.harness.Jobs;
+import io.replog.it.harness.LongLivedData;
+import io.replog.it.harness.Processes;
+import io.replog.it.harness.ReleasedJar;
+import io.replog.it.harness.TestCluster;
+import io.replog.it.harness.TestNode;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.extension.RegisterExtension;
+
+/** Commits through the Java library, and what 0.12.0, an import and a restore make of them. */
+class CommitsUpgradeIT {
+  private static final String TEXT = "text/plain";
+  private static final AppendOptions CREATE = AppendOptions.NONE.withCreate(true);
+
+  @RegisterExtension final Processes processes = Processes.ofOneTest();
+
+  private final Map<String, String> expected = new TreeMap<>();
+
+  @Test
+  void commitsStayWholeAtAnOldSecondaryAndWhenAnOldMasterCompactsThem() throws Exception {
+    Path old = ReleasedJar.of("0.12.0", processes).path();
+    String archive = "file://" + processes.newDirectory("archive");
+    TestCluster cluster =
+        TestCluster.with(processes)
+            .secondaries(1)
+            .setting("REPLOG_COMPACTION_ENABLED", "true")
+            .setting("REPLOG_ARCHIVE_URL", archive)
+            .setting("REPLOG_ARCHIVE_INTERVAL", "200ms")
+            .setting("REPLOG_DEDUPLICATION_WINDOW_BYTES", "1MiB")
+            .setting("REPLOG_SEGMENT_SIZE", "1MiB")
+            .make();
+    cluster.secondary(0).process().setJar(old);
+    TestNode master = cluster.start().master();
+    try (var client = new ReplogClient(master.url())) {
+      commit(client);
+      finishTwice(client);
+    }
+    cluster.nodes().forEach(this::assertWhole);
+
+    master.process().stop();
+    master.process().setJar(old);
+    master.start();
+    cluster.awaitWhole();
+    try (var client = new ReplogClient(master.url())) {
+      assertThatThrownBy(() -> client.commit(List.of(append("stock", "x"))))
+          .hasMessageContaining("takes no commits");
+    }
+    new LongLivedData(master.api()).growAndCompact(master.api());
+    cluster.nodes().forEach(this::assertWhole);
+    Path export = Files.createDirectories(processes.newDirectory("export")).resolve("log");
+    new Jobs(master).replog(0, "export --file " + export);
+    cluster.nodes().forEach(node -> node.process().kill());
+
+    TestNode imported = loneMaster().start().master();
+    new Jobs(imported).replog(0, "import --renumber " + export);
+    assertWhole(imported);
+    imported.process().kill();
+
+    TestCluster restored = loneMaster();
+    String data = restored.master().data().toString();
+    assertThat(processes.run("restore", archive, data, "--accept-data-loss").exitCode()).isZero();
+    assertWhole(restored.start().master());
+  }
+
+  private void commit(ReplogClient client) throws ClientException {
+    String large = "l".repeat(1_500_000);
+    List<String> ends =
+        client.commit(
+            List.of(append("dead", "d"), append("stock", "a"), append("large", large), append("order", "o")));
+    client.commit(List.of(append("stock", "b"), append("dead", "d"), Write.expect("order", ends.get(3))));
+    client.stream("dead").delete();
+
+    var stale =
+        List.of(append("order", "x"), Write.expect("stock", ends.get(1)), Write.expect("dead", "-1"));
+    assertThat(catchThrowableOfType(CommitRefusedException.class, () -> client.commit(stale)).failures())
+        .containsOnlyKeys(1, 2);
+    expected.putAll(Map.of("stock", "ab", "large", large, "order", "o"));
+  }
+
+  /** In the first page, a successor commits while the worker stands still. */
+  private void finishTwice(ReplogClient client) throws ClientException {
+    List<Integer> conflicts = new ArrayList<>();
+    Claim.Handler handler =
+        new Claim.Handler() {
+          @Override
+          public Claim.Result handle(Claim claim) throws ClientException {
+            if (conflicts.isEmpty()) {
+              var position = Write.position("order", "r", claim.from(), claim.page().nextOffset());
+              client.commit(List.of(append("effect", "successor,"), append("order", "p"), position));
+            }
+            claim.finish(List.of(append("effect", claim.page().text())));
+            return Claim.Result.DONE_AND_STOP;
+          }
+
+          @Override
+          public void onConflict(Claim claim, ProblemException cause) {
+            conflicts.add(cause.problem().status());
+          }
+        };
+    client.work("r", "order", Claim.Options.DEFAULT, handler);
+    assertThat(conflicts).containsExactly(412);
+    expected.putAll(Map.of("effect", "successor,p", "order", "op"));
+  }
+
+  private static Write append(String stream, String text) {
+    return Write.append(stream, CREATE, TEXT, text.getBytes(UTF_8));
+  }
+
+  private TestCluster loneMaster() {
+    return TestCluster.with(processes).secondaries(0).registering().make();
+  }
+
+  private void assertWhole(TestNode node) {
+    expected.forEach(
+        (name, text) ->
+            assertThat(LongLivedData.read(node.api(), "/v1/stream/" + name).expect(200).body())
+                .as(name)
+                .isEqualTo(text));
+    assertThat(LongLivedData.read(node.api(), "/v1/readers/r/order").expect(200).body())
+        .startsWith("0000000000000002-");
+  }
+}

@@ -76,8 +76,9 @@ export async function commit(cluster: Cluster, appends: Appends, writes: Write[]
     } catch (error) {
       if (!(error instanceof ReplogError)) throw error;
       const failed = failedOf(error, names);
-      // If the runtime has sent the commit twice, the first copy may be what has moved the guard.
-      const mayHaveMovedGuard = guard !== undefined && call.doubt?.mayBeResent === true && failed.get(parts.length - 1)?.status === 412;
+      // If the runtime has sent the commit twice, the first copy may be what has moved the guard, or a position of a commit without a key.
+      const guards = parts.flatMap(({ members }, index) => ("reader" in members && (guard ? index === parts.length - 1 : !keyed) ? [index] : []));
+      const mayHaveMovedGuard = call.doubt?.mayBeResent === true && guards.some((index) => failed.get(index)?.status === 412);
       throw explained(error, failed, error instanceof OutcomeUnknownError || mayHaveMovedGuard);
     }
   });

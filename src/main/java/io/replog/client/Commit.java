@@ -8,7 +8,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import java.util.stream.IntStream;
-import org.jspecify.annotations.Nullable;
 
 /** The attempts of one commit. A key on one of its appends makes it safe to repeat. */
 final class Commit {
@@ -26,8 +25,9 @@ final class Commit {
   /** The index of the append that has the key, or -1. */
   private final int keyed;
 
-  private final String randomKey = UUID.randomUUID().toString();
+  private final String randomProducer;
   private final Retries.Call call;
+  private volatile boolean isRepeated;
 
   /**
    * @param isGuarded whether a position with {@code from} lets each repetition fail
@@ -46,12 +46,21 @@ final class Commit {
                 Comparator.comparing((Integer i) -> writes.get(i).key() == null)
                     .thenComparing(i -> writes.get(i).creates()))
             .orElse(-1);
+    this.randomProducer = StreamBatches.newProducerId(first(), UUID.randomUUID().toString());
     this.call = retries.call(keyed < 0 ? Kind.REPEATABLE_WRITE : Kind.KEYED_WRITE);
   }
 
   List<String> run() throws ClientException {
-    String path = new NamedStream(retries, writes.getFirst().stream()).path();
-    return call.send(node -> retries.watch(node, false).ofStream(path).send(this::attempt));
+    return call.send(node -> retries.watch(node, false).ofStream(first().path()).send(this::attempt));
+  }
+
+  /** Returns whether the master has known the key, and so has stored nothing this time. */
+  boolean isRepeated() {
+    return isRepeated;
+  }
+
+  private NamedStream first() {
+    return new NamedStream(retries, writes.getFirst().stream());
   }
 
   private List<String> attempt(Transport node) throws ClientException {
@@ -65,7 +74,9 @@ final class Commit {
       }
       throw error;
     }
-    List<Json> results = node.parse(response, node.body(response), (json, _) -> json).objects("results");
+    Json answer = node.parse(response, node.body(response), (json, _) -> json);
+    List<Json> results = answer.objects("results");
+    isRepeated = answer.isTrue("repeated");
     if (results.size() != writes.size()) {
       throw SharedWrites.badResult(node);
     }
@@ -80,15 +91,14 @@ final class Commit {
           for (int i = 0; i < writes.size(); i++) {
             // a lost attempt may have stored the key in a stream that somebody has deleted since
             boolean creates = writes.get(i).creates() && !(i == keyed && call.isInDoubt());
-            writes.get(i).json(keyOf(i), creates).write(out.writeStartObject());
+            writes.get(i).json(creates).write(out.writeStartObject());
+            if (i == keyed && writes.get(i).key() == null) {
+              out.writeObjectPropertyStart("producer").writeStringProperty("id", randomProducer);
+              out.writeNumberProperty("epoch", 0).writeNumberProperty("seq", 0).writeEndObject();
+            }
             out.writeEndObject();
           }
           out.writeEndArray();
         });
-  }
-
-  private @Nullable String keyOf(int index) {
-    String own = writes.get(index).key();
-    return own == null && index == keyed ? randomKey : own;
   }
 }

@@ -2,7 +2,6 @@ package io.replog.client;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** What {@link Claim#finish} has done for one attempt at a job. */
@@ -14,6 +13,8 @@ final class Finish {
   private final String reader;
   private final Claim claim;
   private volatile boolean isSentOrDone;
+  private boolean isInDoubt;
+  private boolean needsPosition;
   private @Nullable CommitRefusedException conflict;
 
   Finish(Retries retries, String reader, Claim claim) {
@@ -34,6 +35,16 @@ final class Finish {
     return isSentOrDone;
   }
 
+  /** Returns whether a call has had an unknown outcome, so that only another one may finish. */
+  boolean isInDoubt() {
+    return isInDoubt && !isSentOrDone;
+  }
+
+  /** Returns whether an earlier commit has had the handler's key, and so no position is stored. */
+  boolean needsPosition() {
+    return needsPosition;
+  }
+
   /** Returns the error which says that the job was no longer this worker's, or null. */
   @Nullable CommitRefusedException conflict() {
     return conflict;
@@ -49,9 +60,11 @@ final class Finish {
     isSentOrDone = true;
     try {
       var _ = commit.run();
+      needsPosition = commit.isRepeated();
     } catch (ClientException e) {
       // after a lost response, this worker or its successor has finished the job
-      if (!(e.isOutcomeUnknown() && hasLostPosition(e.getCause(), effects.size()))) {
+      isInDoubt |= e.isOutcomeUnknown();
+      if (!(isInDoubt && hasLostPosition(e.isOutcomeUnknown() ? e.getCause() : e, effects.size()))) {
         isSentOrDone = false;
         conflict = hasLostPosition(e, effects.size()) ? (CommitRefusedException) e : null;
         throw e;
@@ -62,6 +75,6 @@ final class Finish {
   private static boolean hasLostPosition(@Nullable Throwable failure, int index) {
     Problem problem =
         failure instanceof CommitRefusedException refused ? refused.failures().get(index) : null;
-    return problem != null && Set.of(404, 410, 412).contains(problem.status());
+    return problem != null && NamedStream.isConflict(new ProblemException(problem));
   }
 }

@@ -131,7 +131,13 @@ final class Job {
         return Result.FAILED;
       }
     }
-    if (finish.isSentOrDone()) {
+    if (finish.isInDoubt() && thread.stopReason() == null) {
+      fail(lease, "the outcome of finish is unknown");
+      return result;
+    } else if (finish.isSentOrDone()) {
+      if (finish.needsPosition()) {
+        store(claim, lease, true);
+      }
       return result;
     }
     Stop stop = thread.stopReason();
@@ -193,13 +199,22 @@ final class Job {
   }
 
   private void store(Claim claim, Lease lease) throws ClientException {
+    store(claim, lease, false);
+  }
+
+  /**
+   * @param mayBeStored whether an attempt of this handler's commit may have moved the reader
+   */
+  private void store(Claim claim, Lease lease, boolean mayBeStored) throws ClientException {
     try {
       new NamedStream(retries, claim.stream())
           .move(reader, claim.from(), claim.page().nextOffset());
     } catch (ClientException e) {
       String text = "the position was not stored: " + textOf(e);
       if (e instanceof ProblemException refused && NamedStream.isConflict(refused)) {
-        handler.onConflict(claim, refused);
+        if (!mayBeStored) {
+          handler.onConflict(claim, refused);
+        }
       } else if (thread.isCutShort()) {
         handler.onWarning(claim.stream(), text, null);
       } else if (options.goesOn() && concernsOneRequest(e)) {

@@ -71,7 +71,7 @@ final class StreamBatches implements Producer.Target<byte[], String> {
 
   /** Appends with a new id, because the stream does not know this producer, or has forgotten it. */
   private Stored begin(byte[] body, String key) throws ClientException {
-    producerId = stream.givesUpWithin(MAX_MARKED_PATIENCE) ? MARK + key.replace("-", "") : key;
+    producerId = newProducerId(stream, key);
     seq = 0;
     Stored end =
         Objects.requireNonNull(stream.produce(contentType, body, producerId, seq, confirmed));
@@ -127,5 +127,10 @@ final class StreamBatches implements Producer.Target<byte[], String> {
   private static String textToCheck(byte[] data) throws IOException {
     String text = StandardCharsets.UTF_8.newDecoder().decode(ByteBuffer.wrap(data)).toString();
     return text.replace("\\ud", "\\u0").replace("\\uD", "\\u0");
+  }
+
+  /** Returns the id for a random UUID, which the master may forget unless the patience is long. */
+  static String newProducerId(NamedStream stream, String uuid) {
+    return stream.givesUpWithin(MAX_MARKED_PATIENCE) ? MARK + uuid.replace("-", "") : uuid;
   }
 }

@@ -74,7 +74,8 @@ public final class Write {
   }
 
   /** Returns the members of this write's JSON object. */
-  JsonValues.Content json(@Nullable String key, boolean creates) {
+  JsonValues.Content json(boolean creates) {
+    String key = key();
     return out -> {
       out.writeStringProperty("stream", stream);
       members.write(out);

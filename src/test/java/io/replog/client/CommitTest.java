@@ -1,5 +1,6 @@
 package io.replog.client;
 
+import java.util.ArrayList;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
@@ -32,7 +33,7 @@ class CommitTest {
     assertThat(client.commit(List.of(ORDER, STOCK))).containsExactly("", "");
 
     assertThat(bodies()).hasSize(2).containsOnly(bodies().getFirst());
-    assertThat(bodies().getFirst()).containsOnlyOnce("key").containsPattern("create.*stock.*key");
+    assertThat(bodies().getFirst()).containsOnlyOnce("producer").containsPattern("create.*stock.*replog:");
   }
 
   @Test
@@ -54,6 +55,54 @@ class CommitTest {
     assertThat(failure.getLocalizedMessage()).contains("needs a master of 0.13.0");
     assertThat(failure.status()).isEqualTo(501);
     assertThat(failure.isOutcomeUnknown()).isFalse();
+  }
+
+  @Test
+  void aFinishWithAKnownKeyStillStoresThePosition() throws ClientException {
+    leasesAPage()
+        .answers(200, JSON, "{\"repeated\":true,\"results\":[{\"status\":204},{\"status\":204}]}")
+        .answers(204, JSON, "");
+
+    finishAndIgnoreFailures(Write.append("stock", AppendOptions.NONE.withKey("k"), JSON, ONE));
+
+    assertThat(node.requests().getLast().line()).isEqualTo("PUT /v1/readers/r/job");
+  }
+
+  @Test
+  void aFinishInDoubtFailsTheJobAlthoughItsHandlerIgnoresThat() throws ClientException {
+    node.answersTo("/v1/leases/r/job", 204, JSON, "");
+    leasesAPage()
+        .answers(504, PROBLEM, UNKNOWN)
+        .answers(404, PROBLEM, NOT_FOUND + ",\"failed\":[{\"index\":0,\"status\":404}]}");
+
+    assertThat(finishAndIgnoreFailures(STOCK)).singleElement().matches(ClientException::isOutcomeUnknown);
+
+    assertThat(bodies().getLast()).contains("fail", "the outcome of finish is unknown");
+    assertThat(node.requests()).noneMatch(request -> request.line().startsWith("PUT"));
+  }
+
+  private StubNode leasesAPage() {
+    return node.answers(
+        200,
+        JSON,
+        "{\"name\":\"job\",\"from\":\"1\",\"next\":\"2\",\"lease\":\"L\",\"status\":200,\"messages\":[1]}");
+  }
+
+  private List<ClientException> finishAndIgnoreFailures(Write write) throws ClientException {
+    List<ClientException> failures = new ArrayList<>();
+    client.work(
+        "r",
+        "job",
+        Claim.Options.DEFAULT,
+        claim -> {
+          try {
+            claim.finish(List.of(write));
+          } catch (ClientException e) {
+            failures.add(e);
+          }
+          return Claim.Result.DONE_AND_STOP;
+        });
+    return failures;
   }
 
   private ClientException failureOf(Write write) {

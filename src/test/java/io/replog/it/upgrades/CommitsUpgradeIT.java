@@ -1,5 +1,7 @@
 package io.replog.it.upgrades;
 
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Timeout;
 import java.time.Duration;
 import io.replog.client.Worker;
 import java.util.concurrent.atomic.AtomicReference;
@@ -31,6 +33,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Commits through the Java library, and what 0.12.0, an import and a restore make of them. */
+@Tag("slow")
+@Timeout(600)
 class CommitsUpgradeIT {
   private static final String TEXT = "text/plain";
   private static final AppendOptions CREATE = AppendOptions.NONE.withCreate(true);
@@ -74,7 +78,9 @@ class CommitsUpgradeIT {
     new Jobs(master).replog(0, "export --file " + export);
     cluster.nodes().forEach(node -> node.process().kill());
 
-    TestNode imported = loneMaster().start().master();
+    TestCluster target = loneMaster();
+    target.master().process().setVariable("REPLOG_STREAMS_ENABLED", "false");
+    TestNode imported = target.start().master();
     new Jobs(imported).replog(0, "import --renumber " + export);
     assertWhole(imported);
     imported.process().kill();

@@ -1,7 +1,7 @@
 package io.replog.client;
 
-import java.util.List;
 import java.time.Duration;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,8 +18,8 @@ public record Claim(String stream, String from, StreamPage page, long attempt, l
    * Commits writes together with the position after this page, so that they happen exactly once.
    * Call it in the handler, on its thread. After a refusal, the handler may call it again.
    *
-   * @throws CommitRefusedException also if another worker has finished the page. Let that one
-   *     pass, and the worker reports it to {@link Handler#onConflict}
+   * @throws CommitRefusedException also if another worker has finished the page. Let that one pass,
+   *     and the worker reports it to {@link Handler#onConflict}
    */
   public void finish(List<Write> writes) throws ClientException {
     Finish.commit(this, writes);

@@ -51,7 +51,8 @@ final class Commit {
   }
 
   List<String> run() throws ClientException {
-    return call.send(node -> retries.watch(node, false).ofStream(first().path()).send(this::attempt));
+    return call.send(
+        node -> retries.watch(node, false).ofStream(first().path()).send(this::attempt));
   }
 
   /** Returns whether the master has known the key, and so has stored nothing this time. */

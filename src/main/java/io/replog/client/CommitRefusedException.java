@@ -29,7 +29,9 @@ public final class CommitRefusedException extends ProblemException {
               requireNonNullElse(write.object("problem"), document),
               (int) write.number("status", problem.status())));
     }
-    return failures.isEmpty() ? new ProblemException(problem) : new CommitRefusedException(failures);
+    return failures.isEmpty()
+        ? new ProblemException(problem)
+        : new CommitRefusedException(failures);
   }
 
   /** Returns the problem of each failed write, by its index in the commit. */

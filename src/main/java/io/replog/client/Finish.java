@@ -64,7 +64,8 @@ final class Finish {
     } catch (ClientException e) {
       // after a lost response, this worker or its successor has finished the job
       isInDoubt |= e.isOutcomeUnknown();
-      if (!(isInDoubt && hasLostPosition(e.isOutcomeUnknown() ? e.getCause() : e, effects.size()))) {
+      if (!(isInDoubt
+          && hasLostPosition(e.isOutcomeUnknown() ? e.getCause() : e, effects.size()))) {
         isSentOrDone = false;
         conflict = hasLostPosition(e, effects.size()) ? (CommitRefusedException) e : null;
         throw e;

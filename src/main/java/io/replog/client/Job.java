@@ -161,7 +161,8 @@ final class Job {
       long third = options.claims().lease().toNanos() / 3;
       AtomicBoolean hasWarned = new AtomicBoolean();
       tasks.add(
-          timers.scheduleWithFixedDelay(() -> renew(lease, finish, hasWarned), third, third, NANOSECONDS));
+          timers.scheduleWithFixedDelay(
+              () -> renew(lease, finish, hasWarned), third, third, NANOSECONDS));
       Duration limit = options.timeLimit();
       if (limit != null) {
         String why = "attempt " + claim.attempt() + " has reached the time limit, and is stopped";
@@ -169,7 +170,8 @@ final class Job {
             timers.schedule(
                 () -> stop(lease, Stop.TIME_LIMIT, why), NANOSECONDS.convert(limit), NANOSECONDS));
       }
-      return requireNonNull(ScopedValue.where(Finish.OF_HANDLER, finish).call(() -> handler.handle(claim)));
+      return requireNonNull(
+          ScopedValue.where(Finish.OF_HANDLER, finish).call(() -> handler.handle(claim)));
     } finally {
       thread.beginReport();
       tasks.forEach(task -> task.cancel(true));

@@ -1,7 +1,8 @@
 package io.replog.client;
 
 /** The node rejected the request or could not complete it. {@link #problem} contains the reason. */
-public sealed class ProblemException extends ClientException permits StreamClosedException, CommitRefusedException {
+public sealed class ProblemException extends ClientException
+    permits StreamClosedException, CommitRefusedException {
   private final transient Problem problem;
   private final String description;
 

@@ -1,11 +1,11 @@
 package io.replog.client;
 
-import java.util.ArrayList;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
 import io.replog.client.NamedStream.AppendOptions;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -33,7 +33,9 @@ class CommitTest {
     assertThat(client.commit(List.of(ORDER, STOCK))).containsExactly("", "");
 
     assertThat(bodies()).hasSize(2).containsOnly(bodies().getFirst());
-    assertThat(bodies().getFirst()).containsOnlyOnce("producer").containsPattern("create.*stock.*replog:");
+    assertThat(bodies().getFirst())
+        .containsOnlyOnce("producer")
+        .containsPattern("create.*stock.*replog:");
   }
 
   @Test
@@ -75,7 +77,9 @@ class CommitTest {
         .answers(504, PROBLEM, UNKNOWN)
         .answers(404, PROBLEM, NOT_FOUND + ",\"failed\":[{\"index\":0,\"status\":404}]}");
 
-    assertThat(finishAndIgnoreFailures(STOCK)).singleElement().matches(ClientException::isOutcomeUnknown);
+    assertThat(finishAndIgnoreFailures(STOCK))
+        .singleElement()
+        .matches(ClientException::isOutcomeUnknown);
 
     assertThat(bodies().getLast()).contains("fail", "the outcome of finish is unknown");
     assertThat(node.requests()).noneMatch(request -> request.line().startsWith("PUT"));

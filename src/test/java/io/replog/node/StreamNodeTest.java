@@ -1,7 +1,5 @@
 package io.replog.node;
 
-import java.nio.ByteBuffer;
-import java.util.zip.CRC32C;
 import static io.replog.core.stream.StreamRequests.DELETE;
 import static io.replog.core.stream.StreamRequests.TEXT;
 import static io.replog.core.stream.StreamRequests.append;
@@ -39,6 +37,7 @@ import io.replog.node.api.Faults;
 import io.replog.node.api.MasterApi.TrimResult;
 import io.replog.node.api.StreamApi;
 import io.replog.storage.StreamTableFile;
+import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -50,6 +49,7 @@ import java.util.function.Consumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.zip.CRC32C;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -329,7 +329,8 @@ class StreamNodeTest {
     ByteBuffer old = ByteBuffer.wrap(saved.clone()).putInt(0, 1); // its rows may lack waits
     CRC32C sum = new CRC32C();
     sum.update(old.array(), 0, saved.length - 4);
-    master.disk.put(StreamTableFile.NAME, old.putInt(saved.length - 4, (int) sum.getValue()).array());
+    master.disk.put(
+        StreamTableFile.NAME, old.putInt(saved.length - 4, (int) sum.getValue()).array());
     assertThat(master.appliedAtOpening()).isZero();
     assertThat(read("s")).isEqualTo("ab");
 

@@ -14,8 +14,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides a {@link Commit}. {@link StreamRules} decides each of its writes. Conditions and positions
- * come first, so that each refers to its stream as it was before the commit.
+ * Decides a {@link Commit}. {@link StreamRules} decides each of its writes. Conditions and
+ * positions come first, so that each refers to its stream as it was before the commit.
  */
 final class CommitRules {
   private CommitRules() {}

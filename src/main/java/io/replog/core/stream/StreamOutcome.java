@@ -1,9 +1,9 @@
 package io.replog.core.stream;
 
-import java.util.List;
-import java.util.SortedMap;
 import io.replog.core.AppendOutcome;
 import io.replog.core.Refusal;
+import java.util.List;
+import java.util.SortedMap;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -1,7 +1,7 @@
 package io.replog.core.stream;
 
-import java.util.List;
 import java.time.Duration;
+import java.util.List;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 

@@ -1,18 +1,15 @@
 package io.replog.http.append;
 
-import io.replog.core.stream.Commit;
-import java.util.SortedMap;
-import java.util.TreeMap;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.micronaut.http.HttpHeaders;
-import io.micronaut.http.HttpResponse;
 import io.micronaut.http.MediaType;
 import io.micronaut.http.MutableHttpResponse;
 import io.netty.handler.codec.http.HttpMethod;
 import io.replog.core.AppendOutcome;
 import io.replog.core.Refusal;
+import io.replog.core.stream.Commit;
 import io.replog.core.stream.JsonSpan;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
@@ -29,6 +26,8 @@ import io.replog.trust.Caller;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;

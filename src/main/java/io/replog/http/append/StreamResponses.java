@@ -49,7 +49,10 @@ public final class StreamResponses {
                       closed))
               .header(HttpHeaders.CONTENT_TYPE, type);
       case StreamOutcome.Appended appended -> appended(appended, hasData);
-      case StreamOutcome.Deleted(), StreamOutcome.Cut(), StreamOutcome.ReaderStored(), StreamOutcome.Repeated() ->
+      case StreamOutcome.Deleted(),
+          StreamOutcome.Cut(),
+          StreamOutcome.ReaderStored(),
+          StreamOutcome.Repeated() ->
           HttpResponse.noContent();
       case StreamOutcome.Committed _, StreamOutcome.CommitRefused _ ->
           throw new IllegalArgumentException("a commit has a response for each write");

@@ -1,9 +1,7 @@
 package io.replog.http.append;
 
-import java.util.Collection;
-import java.util.SortedMap;
-import static java.util.Objects.requireNonNull;
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 
 import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpResponse;
@@ -11,8 +9,10 @@ import io.micronaut.http.MediaType;
 import io.micronaut.http.MutableHttpResponse;
 import io.replog.core.stream.Receipt;
 import io.replog.http.problem.Json;
+import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.SortedMap;
 import tools.jackson.core.JsonGenerator;
 
 /** Joins the responses that single writes would get into that of {@code POST /v1/writes}. */

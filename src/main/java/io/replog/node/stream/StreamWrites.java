@@ -1,13 +1,12 @@
 package io.replog.node.stream;
 
-import io.replog.core.stream.Commit;
-import java.util.ArrayList;
 import static java.util.Objects.requireNonNull;
 
 import io.replog.core.AppendOutcome;
 import io.replog.core.AppendRequest;
 import io.replog.core.Refusal;
 import io.replog.core.WriteConcern;
+import io.replog.core.stream.Commit;
 import io.replog.core.stream.JobState.Hold;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.OffsetCheck;
@@ -28,6 +27,7 @@ import io.replog.node.local.NodeLoop;
 import io.replog.node.local.StreamApplier;
 import io.replog.node.membership.MasterContext;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;

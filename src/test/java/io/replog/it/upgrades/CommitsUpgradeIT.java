@@ -1,10 +1,5 @@
 package io.replog.it.upgrades;
 
-import org.junit.jupiter.api.Tag;
-import org.junit.jupiter.api.Timeout;
-import java.time.Duration;
-import io.replog.client.Worker;
-import java.util.concurrent.atomic.AtomicReference;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -29,7 +24,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /** Commits through the Java library, and what 0.12.0, an import and a restore make of them. */
@@ -95,13 +92,21 @@ class CommitsUpgradeIT {
     String large = "l".repeat(1_500_000);
     List<String> ends =
         client.commit(
-            List.of(append("dead", "d"), append("stock", "a"), append("large", large), append("order", "o")));
-    client.commit(List.of(append("stock", "b"), append("dead", "d"), Write.expect("order", ends.get(3))));
+            List.of(
+                append("dead", "d"),
+                append("stock", "a"),
+                append("large", large),
+                append("order", "o")));
+    client.commit(
+        List.of(append("stock", "b"), append("dead", "d"), Write.expect("order", ends.get(3))));
     client.stream("dead").delete();
 
     var stale =
-        List.of(append("order", "x"), Write.expect("stock", ends.get(1)), Write.expect("dead", "-1"));
-    assertThat(catchThrowableOfType(CommitRefusedException.class, () -> client.commit(stale)).failures())
+        List.of(
+            append("order", "x"), Write.expect("stock", ends.get(1)), Write.expect("dead", "-1"));
+    assertThat(
+            catchThrowableOfType(CommitRefusedException.class, () -> client.commit(stale))
+                .failures())
         .containsOnlyKeys(1, 2);
     expected.putAll(Map.of("stock", "ab", "large", large, "order", "o"));
   }
@@ -115,7 +120,8 @@ class CommitsUpgradeIT {
           public Claim.Result handle(Claim claim) throws ClientException {
             if (conflicts.isEmpty()) {
               var position = Write.position("order", "r", claim.from(), claim.page().nextOffset());
-              client.commit(List.of(append("effect", "successor,"), append("order", "p"), position));
+              client.commit(
+                  List.of(append("effect", "successor,"), append("order", "p"), position));
             }
             claim.finish(List.of(append("effect", claim.page().text())));
             return Claim.Result.DONE_AND_STOP;

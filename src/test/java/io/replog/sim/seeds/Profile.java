@@ -180,7 +180,8 @@ public record Profile(
 
   /** Has the commits of the {@link Swarm} without compaction, so its runs are far shorter. */
   static final Profile COMMITS =
-      new Profile("commits", 3, 3, Set.of(FAULTS, Hazard.FAILING_DISKS, STOPS, Hazard.COMMITS), LENGTH);
+      new Profile(
+          "commits", 3, 3, Set.of(FAULTS, Hazard.FAILING_DISKS, STOPS, Hazard.COMMITS), LENGTH);
 
   /** Has the lifetimes of the {@link Swarm} without compaction, so its runs are far shorter. */
   static final Profile LIFETIMES =

@@ -1,6 +1,5 @@
 package io.replog.sim.seeds;
 
-import io.replog.sim.streams.TransferClients;
 import io.replog.config.CompactionMode;
 import io.replog.core.Membership;
 import io.replog.node.NodeProbe;
@@ -31,6 +30,7 @@ import io.replog.sim.streams.JobClients;
 import io.replog.sim.streams.KeyFlood;
 import io.replog.sim.streams.LifetimeClients;
 import io.replog.sim.streams.StreamClients;
+import io.replog.sim.streams.TransferClients;
 import io.replog.sim.streams.WatchClients;
 import io.replog.storage.kept.Catalog;
 import java.time.Duration;
@@ -238,7 +238,8 @@ public final class Simulation {
             : null;
     this.transfers =
         profile.has(Hazard.COMMITS)
-            ? new TransferClients(clock, cluster, invariants.log(), random.split(), streams.counts())
+            ? new TransferClients(
+                clock, cluster, invariants.log(), random.split(), streams.counts())
             : null;
     trace.note("seed " + seed + " " + profile + " " + shape);
   }

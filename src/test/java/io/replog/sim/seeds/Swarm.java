@@ -1,6 +1,5 @@
 package io.replog.sim.seeds;
 
-import static io.replog.sim.seeds.Hazard.COMMITS;
 import static io.replog.sim.seeds.Hazard.ABSENCES;
 import static io.replog.sim.seeds.Hazard.ARCHIVE;
 import static io.replog.sim.seeds.Hazard.ARCHIVE_OUTAGES;
@@ -8,6 +7,7 @@ import static io.replog.sim.seeds.Hazard.CAPS;
 import static io.replog.sim.seeds.Hazard.CHURN;
 import static io.replog.sim.seeds.Hazard.CLOCKS;
 import static io.replog.sim.seeds.Hazard.COMMANDS;
+import static io.replog.sim.seeds.Hazard.COMMITS;
 import static io.replog.sim.seeds.Hazard.CUTS;
 import static io.replog.sim.seeds.Hazard.ERASURES;
 import static io.replog.sim.seeds.Hazard.EXPIRY;

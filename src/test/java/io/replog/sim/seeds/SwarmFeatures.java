@@ -1,6 +1,5 @@
 package io.replog.sim.seeds;
 
-import io.replog.sim.streams.TransferInvariants;
 import io.replog.config.CompactionMode;
 import io.replog.core.Entry;
 import io.replog.core.Seat;
@@ -21,6 +20,7 @@ import io.replog.sim.replication.Invariants;
 import io.replog.sim.streams.JobInvariants;
 import io.replog.sim.streams.LifetimeInvariants;
 import io.replog.sim.streams.StreamText;
+import io.replog.sim.streams.TransferInvariants;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -199,7 +199,7 @@ final class SwarmFeatures {
   private void noteFeatures(StreamText text) {
     if (text.name().startsWith(LifetimeInvariants.PREFIX)
         || text.name().startsWith(JobInvariants.PREFIX)
- || text.name().startsWith(TransferInvariants.PREFIX)) {
+        || text.name().startsWith(TransferInvariants.PREFIX)) {
       return;
     }
     Plain stream = model.at(text.entry().sequence()).get(text.name());

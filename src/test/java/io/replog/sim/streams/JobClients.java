@@ -354,7 +354,8 @@ public final class JobClients {
   private void write(String name, StreamRequest.Action action) {
     SimNode master = anyLeader();
     if (master != null) {
-      DirectWrites.send(clock, random, master, new StreamRequest(name, action, null, null), _ -> {});
+      DirectWrites.send(
+          clock, random, master, new StreamRequest(name, action, null, null), _ -> {});
     }
   }
 

@@ -137,7 +137,8 @@ public final class TransferClients {
     StreamRow row = master == null ? null : master.node().streams().row(name);
     int from = row == null ? 0 : (int) row.position(READER).n();
     if (from < invariants.appendsOf(name)) {
-      var position = new StreamRequest.StoreReader(READER, offset(name, from + 1), offset(name, from));
+      var position =
+          new StreamRequest.StoreReader(READER, offset(name, from + 1), offset(name, from));
       StreamRequest commit =
           Commit.of(
               List.of(
@@ -156,7 +157,8 @@ public final class TransferClients {
   private static StreamRequest append(
       String name, String text, @Nullable Producer key, @Nullable Offset at) {
     var append =
-        new StreamRequest.Append(StreamRequests.TEXT, StreamRequests.body(text), false, key, null, at);
+        new StreamRequest.Append(
+            StreamRequests.TEXT, StreamRequests.body(text), false, key, null, at);
     var create =
         new StreamRequest.Create(StreamRequests.TEXT, StreamBody.EMPTY, false, null, null, null);
     return new StreamRequest(name, append.creating(create), null, null);

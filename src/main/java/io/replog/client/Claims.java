@@ -79,6 +79,6 @@ final class Claims {
       }
       claimed.add(page);
     }
-    return claimed;
+    return List.copyOf(claimed);
   }
 }

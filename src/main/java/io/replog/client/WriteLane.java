@@ -30,7 +30,7 @@ final class WriteLane {
     /** No node has executed the attempt, and its caller sends it as a plain request. */
     record Alone() implements Outcome {}
 
-    /** The attempt's element of {@code results}. */
+    /** The attempt's element of the array in the response. */
     record Answered(Json result) implements Outcome {}
 
     /** The shared request has failed. All its attempts get the same exception. */

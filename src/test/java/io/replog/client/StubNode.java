@@ -125,7 +125,8 @@ public final class StubNode implements AutoCloseable {
     if (answer == null) {
       answer = answers.poll();
     }
-    if (answer == null && computed != null && computed.apply(request) instanceof Response own) {
+    Response own = answer == null && computed != null ? computed.apply(request) : null;
+    if (own != null) {
       answer = new Answer(own.status(), own.type(), own.body(), own.headers(), false, AT_ONCE);
     }
     if (answer == null) {

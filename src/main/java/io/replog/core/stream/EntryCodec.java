@@ -293,7 +293,7 @@ final class EntryCodec {
       JobState job = JobState.of(numbers(text.substring(comma + 1), JobState.NUMBERS));
       jobs.put(text.substring(0, comma), job);
     }
-    return jobs;
+    return Map.copyOf(jobs);
   }
 
   private static String text(Floor floor) {

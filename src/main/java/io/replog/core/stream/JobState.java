@@ -129,6 +129,7 @@ public record JobState(
         serial);
   }
 
+  @SuppressWarnings("EnumOrdinal") // the order of Hold is part of the stored format
   long[] toNumbers() {
     return new long[] {
       attempts,

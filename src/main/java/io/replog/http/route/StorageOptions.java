@@ -50,6 +50,8 @@ public enum StorageOptions {
   private static final List<StorageOptions> ALL = List.of(values());
 
   private final String advice;
+
+  @SuppressWarnings("ImmutableEnumChecker") // the list is unmodifiable
   private final List<AsciiString> headers;
 
   StorageOptions(String advice, String... headers) {

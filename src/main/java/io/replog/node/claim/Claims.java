@@ -274,7 +274,7 @@ public final class Claims {
   }
 
   private void read(Pool pool, Ticket ticket, @Nullable StreamRow row) {
-    ReservedPage page = reserve(pool, ticket, row, ticket.claim.pages()::read);
+    ReservedPage page = reserve(pool, ticket, row, ticket.claim.pages());
     if (page != null) {
       pool.endWaiting(ticket);
       var _ =

@@ -11,6 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicLong;
@@ -267,7 +268,7 @@ final class WorkQueue {
       }
     }
 
-    private TreeSet<Place> placesOf(String group) {
+    private NavigableSet<Place> placesOf(String group) {
       return requireNonNull(found.get(group));
     }
 

@@ -226,7 +226,7 @@ final class SeededCallers {
     Step choose() {
       return random.nextInt(4) == 0
           ? Step.APPEND
-          : Step.values()[random.nextInt(Step.values().length)];
+          : List.of(Step.values()).get(random.nextInt(Step.values().length));
     }
 
     void take(Step step) {

@@ -17,6 +17,7 @@ import io.replog.it.harness.Processes;
 import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.Wait;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -41,7 +42,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 @Tag("slow")
 @Timeout(400)
 class ShopGuideIT {
-  private static final Duration PATIENCE = Duration.ofSeconds(120);
+  private static final Duration PATIENCE = Duration.ofMinutes(2);
   private static final String GUIDE = "use/shop.md";
 
   /**
@@ -105,7 +106,8 @@ class ShopGuideIT {
     modules = Files.createDirectories(processes.newDirectory("modules"));
     Files.writeString(
         modules.resolve("shop.py"), replaced(printed("Orders and stock", 0), "15 * 60", "3"));
-    HttpServer tenants = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 64);
+    HttpServer tenants =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 64);
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       tenants.setExecutor(threads);
       tenants.createContext("/", this::receive);
@@ -141,7 +143,7 @@ class ShopGuideIT {
     awaitMoreOrders(customers);
 
     Map<String, String> answers = new HashMap<>();
-    customers.finish().forEach(line -> answers.put(line.split("=")[0], line.split("=")[1]));
+    customers.finish().forEach(line -> answers.put(line.split("=", 2)[0], line.split("=", 2)[1]));
     return answers;
   }
 

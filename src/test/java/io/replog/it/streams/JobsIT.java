@@ -107,13 +107,10 @@ class JobsIT {
     jobs.create("o/failing", "o/timer", "o/timer2", "o/program");
     jobs.hold("o/timer", 2, Wait.delay(DAY));
     jobs.work("o/failing", PAUSES_AFTER_TWO, 2, _ -> Result.FAILED);
-    String work = "stream work o/program --reader r --max-attempts 1 --url %s -- false";
+    String work =
+        "stream work o/program --reader r --max-attempts 1 --url " + master.url() + " -- false";
     ReplogProcess worker =
-        processes.add(
-            "worker",
-            ReplogProcess.SMALL,
-            List.of(work.formatted(master.url()).split(" ", -1)),
-            Map.of());
+        processes.add("worker", ReplogProcess.SMALL, List.of(work.split(" ", -1)), Map.of());
     worker.start();
     await()
         .atMost(TestNode.TO_LOAD)

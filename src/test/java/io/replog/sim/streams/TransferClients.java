@@ -75,7 +75,7 @@ public final class TransferClients {
     if (node.up()) {
       Long applied = node.node().streams().appliedSequence();
       if (!applied.equals(checkedSequences.put(node, applied))) {
-        invariants.checkTable(node.id(), node.node().streams()::row);
+        invariants.checkTable(node.id(), applied, node.node().streams()::row);
       }
     }
   }

@@ -33,6 +33,7 @@ public final class TransferInvariants {
   private final Set<String> stored = new HashSet<>();
   private final Set<String> transfers = new HashSet<>();
   private final Set<String> refused = new HashSet<>();
+  private long lastState;
 
   TransferInvariants() {
     ACCOUNTS.forEach(
@@ -50,7 +51,11 @@ public final class TransferInvariants {
   /** Takes the next committed entry. */
   void onCommitted(Entry entry) {
     StreamText text = ForgettingModel.concerns(entry) ? StreamText.of(entry) : null;
-    if (text == null || !text.is("append") || !text.name().startsWith(PREFIX)) {
+    if (text == null || !text.name().startsWith(PREFIX)) {
+      return;
+    }
+    lastState = text.is("state") ? entry.sequence() : lastState;
+    if (!text.is("append")) {
       return;
     }
     String[] words = text.body().split(" ", -1);
@@ -82,8 +87,14 @@ public final class TransferInvariants {
     }
   }
 
-  /** Checks the rows that the readers of a node get at one moment. */
-  void checkTable(String node, Function<String, StreamRow> rows) {
+  /**
+   * Checks the rows that the readers of a node get at one moment. A node that replays a trimmed or
+   * compacted log has a row only from its {@code state} entry on, and is not up to date before.
+   */
+  void checkTable(String node, long applied, Function<String, StreamRow> rows) {
+    if (applied < lastState) {
+      return;
+    }
     long sum = 0;
     for (String name : ACCOUNTS) {
       StreamRow row = rows.apply(name);

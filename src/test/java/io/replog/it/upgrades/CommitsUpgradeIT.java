@@ -95,7 +95,7 @@ class CommitsUpgradeIT {
             List.of(
                 append("dead", "d"),
                 append("stock", "a"),
-                append("large", large),
+                append("bulky", large),
                 append("order", "o")));
     client.commit(
         List.of(append("stock", "b"), append("dead", "d"), Write.expect("order", ends.get(3))));
@@ -108,7 +108,7 @@ class CommitsUpgradeIT {
             catchThrowableOfType(CommitRefusedException.class, () -> client.commit(stale))
                 .failures())
         .containsOnlyKeys(1, 2);
-    expected.putAll(Map.of("stock", "ab", "large", large, "order", "o"));
+    expected.putAll(Map.of("stock", "ab", "bulky", large, "order", "o"));
   }
 
   /** In the first page, a successor commits while the worker stands still. */

@@ -30,7 +30,8 @@ def plain(value):
         return {"name": type(value).__name__, "text": str(value), "problem": value.problem, "stream": value.stream}
     if isinstance(value, Exception):
         return {"name": type(value).__name__, "text": repr(value)}
-    return {field.name: getattr(value, field.name) for field in dataclasses.fields(value) if field.name != "stop"}
+    names = [field.name for field in dataclasses.fields(value)]
+    return {name: getattr(value, name) for name in names if name not in ("stop", "_verdict")}
 
 
 def say(**members):

@@ -13,9 +13,9 @@ import { isWorkerd } from "./workerd.js";
 import { appendOf } from "./writes.js";
 
 export interface AppendOptions extends CallOptions {
-  /** Throws an OffsetMismatchError unless the stream ends at this offset. */
+  /** Throws an OffsetMismatchError unless the stream ends at this offset. The result is safe to use as the next `at`. A repetition with `key` and `at` returns `at`. */
   at?: string;
-  /** A later call with the same key stores nothing, while the stream remembers the key. */
+  /** A later call with the same key stores nothing, while the stream remembers the key. At most 200 bytes in percent-encoding. */
   key?: string;
   /** Creates the stream if it does not exist. */
   create?: boolean;

@@ -41,6 +41,19 @@ const TICK_MS = 10;
 /**
  * Stores values once and in order. Each batch takes its place among the stream's writes with its first value,
  * and takes further values until its turn comes. After a failure, the producer sends nothing more.
+ *
+ * The first value leaves at once, and a batch has up to 1 MB. JSON values stay single values, but text and bytes are joined. Without a
+ * `contentType`, the first value decides between JSON and bytes. An `append` of the client to the same stream follows the values so far.
+ *
+ * After a failure, the client warns, and every later call throws that error. The first `error.stored` values are surely stored. After an
+ * OutcomeUnknownError, the stream may also have some of the next ones.
+ *
+ * The producer fails if its stream has lost values that it has stored, through a deletion, an expiry or a restore. Its error is then a
+ * NotFoundError or a GoneError, with a `stored` of 0. `create` applies only until the first value is stored. Caps, cuts and retention are
+ * no loss.
+ *
+ * Unconfirmed values keep the program running until they are stored. After `process.exit()` they are lost, with a warning, and an exit code
+ * of 0 becomes 1. If a signal kills the process, or if a page is closed, they are lost without a warning.
  */
 export class Producer<T = unknown> {
   readonly #appends: Appends;
@@ -81,7 +94,11 @@ export class Producer<T = unknown> {
     if (this.#namedType !== undefined) requireType(name, this.#settings, this.#namedType);
   }
 
-  /** Buffers a JSON value, text or bytes. Waits only while the buffer is full. A value that it refuses with a TypeError does not stop the producer. */
+  /**
+   * Buffers a JSON value, text or bytes. Waits only while the buffer is full. A value that it refuses with a TypeError does not stop the producer.
+   *
+   * The buffer is full when about 4 MiB are unconfirmed. Await each call, or the buffer has no bound.
+   */
   async send(value: T): Promise<void> {
     this.#check();
     if (this.#isClosed) throw new ReplogError(named(this.#name, "the producer is closed"), undefined, this.#name);
@@ -111,7 +128,11 @@ export class Producer<T = unknown> {
     check();
   }
 
-  /** Flushes, and takes no more values. The stream stays open. With `create`, it exists even without a value. */
+  /**
+   * Flushes, and takes no more values. The stream stays open. With `create`, it exists even without a value.
+   *
+   * Such an empty stream is of JSON by default. A signal ends only the wait, and the producer goes on.
+   */
   async close(options: CallOptions = {}): Promise<void> {
     signalOf("close", options);
     if (this.#settings && this.#sent === 0 && !this.#isClosed) this.#begin();

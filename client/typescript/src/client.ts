@@ -31,7 +31,12 @@ export interface MessageOptions extends CallOptions {
   key?: string;
 }
 
-/** The client of one cluster. The writes to one stream run in the order of their calls, also without await. */
+/**
+ * The client of one cluster. The writes to one stream run in the order of their calls, also without await.
+ *
+ * A client has at most 64 open requests each for reads, for writes to streams and for {@link appendMessage}. Further calls wait in order.
+ * Followers and workers never wait behind these calls.
+ */
 export class Client {
   /** Shows the pools of workers, and repairs work that is stuck. */
   readonly pools: Pools;
@@ -56,20 +61,40 @@ export class Client {
     await this.#appends.inTurn(name, signal, (call) => createStream(this.#cluster, name, { contentType, ttlMs, maxAppends, maxBytes, maxAgeMs }, call));
   }
 
-  /** Creates a stream that begins with what the source has stored, unless that fork exists. Returns the fork's end. */
+  /**
+   * Creates a stream that begins with what the source has stored, unless that fork exists. Returns the fork's end.
+   *
+   * The call is safe to repeat. Without `at`, it takes what the source has stored by then, so first wait for your appends and flush your
+   * producers.
+   */
   async fork(source: string, name: string, options: ForkOptions = {}): Promise<string> {
     const { ttlMs, signal } = known("fork", options, "at", "ttlMs", "signal");
     const at = atOf(name, options);
     return this.#appends.inTurn(name, signal, (call) => forkStream(this.#cluster, source, name, { at, ttlMs }, call));
   }
 
-  /** Appends bytes or one JSON value exactly once, and returns an offset at or after its end. */
+  /**
+   * Appends bytes or one JSON value exactly once, and returns an offset at or after its end.
+   *
+   * A value becomes JSON by these rules. After a TypeError, the client has stored nothing of the call.
+   *
+   * - A Date, or any object with `toJSON`, becomes what `toJSON` returns. Use that method for your own classes.
+   * - A property that is undefined or a function is left out. In an array, undefined becomes null.
+   * - A bigint becomes an integer with all its digits.
+   * - A number beyond ±(2⁵³ − 1) gets an exponent, so TypeScript reads it as a number again, and Python as a float.
+   * - NaN, Infinity, an invalid Date and a symbol are a TypeError.
+   * - So are a Map, a Set, an Error, a promise or the like, and a typed array inside a value.
+   */
   async append(name: string, value: unknown, options: CreatingOptions = {}): Promise<string> {
     known("append", options, "at", "key", "create", "contentType", "signal");
     return this.#appends.append(name, encode(name, value, options.contentType ?? settingsOf(name, options.create)?.contentType), options);
   }
 
-  /** Like {@link append}, for several JSON values. The stream gets all of them or none. */
+  /**
+   * Like {@link append}, for several JSON values. The stream gets all of them or none.
+   *
+   * One string, Uint8Array or Map in place of the values is a TypeError.
+   */
   async appendAll(name: string, values: Iterable<unknown>, options: Omit<CreatingOptions, "contentType"> = {}): Promise<string> {
     return this.#appends.append(name, encodeAll(name, values), known("appendAll", options, "at", "key", "create", "signal"));
   }
@@ -78,6 +103,8 @@ export class Client {
    * Stores up to 100 writes exactly once, all of them or none. Each stream may have one append. Returns the end of each write's stream;
    * a position has none, and no write has one if the master recognizes the commit as a repetition.
    * A refusal throws the error of its first failed write, whose `failed` has them all.
+   *
+   * If a signal ends a commit, that commit can still arrive after a later append.
    */
   async commit(writes: Iterable<Write>, options: CallOptions = {}): Promise<(string | undefined)[]> {
     const signal = signalOf("commit", options);
@@ -89,7 +116,11 @@ export class Client {
     return new Producer(this.#appends, name, known("producer", options, "create", "contentType", "intervalMs", "signal"), this.#cluster.warn);
   }
 
-  /** Returns the `last` appends before an offset, or the first ones up to a `limit`, each with its offset. */
+  /**
+   * Returns the `last` appends before an offset, or the first ones up to a `limit`, each with its offset.
+   *
+   * If a cap, a cut or retention has passed `before`, the read throws a GoneError. If that happens during the call, the page ends there.
+   */
   read<T = unknown>(name: string, options: LastOptions | LimitOptions): Promise<HistoryPage<T>>;
   /** Returns the appends after an offset up to a `limit`, each with its offset. */
   read<T = unknown>(name: string, offset: string | undefined, options: LimitOptions): Promise<HistoryPage<T>>;
@@ -124,14 +155,20 @@ export class Client {
     } while (after !== undefined);
   }
 
-  /** Yields each stream under a prefix, then "synced", and then each change. The prefix is empty, or ends with "/". */
+  /**
+   * Yields each stream under a prefix, then "synced", and then each change. The prefix is empty, or ends with "/".
+   *
+   * A stream that was deleted and created again gives "deleted", and then "stream". The watcher takes one connection, waits through
+   * outages, and then yields only what has changed. It reconnects after 30 s of silence. So a proxy must not buffer its response, and your
+   * own `fetch` must return a body that is a ReadableStream.
+   */
   watch(prefix = "", options: WatchOptions = {}): Watcher {
     return new Watcher(this.#cluster, prefix, known("watch", options, "onError", "signal"));
   }
 
   /**
    * Replaces a stream's lifetime. Throws an OutcomeUnknownError if the response is lost and the stream has another lifetime.
-   * A browser repeats such a request by itself, and can so undo somebody's later change.
+   * The client never repeats such a request. A browser does so by itself, and can so undo somebody's later change.
    */
   async setLifetime(name: string, options: LifetimeOptions): Promise<void> {
     const [lifetime, at] = [lifetimeOf(name, known("setLifetime", options, "ttlMs", "expiresAt", "at", "signal")), atOf(name, options)];
@@ -150,7 +187,12 @@ export class Client {
     await this.#appends.inTurn(name, signalOf("cut", options), (call) => this.#cluster.send("PUT", `/v1/starts/${pathOf(name)}`, { ...call, ...request }, requireNoContent));
   }
 
-  /** Flushes the stream's producers, ends the stream for good, and returns its last offset. Its data stays readable. */
+  /**
+   * Flushes the stream's producers, ends the stream for good, and returns its last offset. Its data stays readable.
+   *
+   * If a producer has failed and no call has thrown its error yet, this call throws it and leaves the stream alone. So does {@link delete}.
+   * A client keeps the latest 1000 such failures; older ones are only in its warnings.
+   */
   async closeStream(name: string, options: CallOptions = {}): Promise<string> {
     const headers = { "Stream-Closed": "true" };
     return this.#appends.atEnd(name, signalOf("closeStream", options), (call) => this.#cluster.send("POST", `/v1/stream/${pathOf(name)}`, { ...call, headers }, offsetOf));
@@ -174,7 +216,25 @@ export class Client {
     });
   }
 
-  /** Follows a stream or several from their beginning, or from the offsets in an object by name. */
+  /**
+   * Follows a stream or several from their beginning, or from the offsets in an object by name.
+   *
+   * A stream that cannot be read leaves the follower. The following failures concern all its streams:
+   *
+   * - If the token function fails, or a new token gets 401, the follower calls `onError`, keeps all its streams, and tries again after
+   *   growing pauses.
+   * - It does the same if the client's only URL answers 421, or if a proxy answers in place of a node, for example with 404. But if no node
+   *   has served the client yet, the loop ends, because the URL is probably wrong.
+   * - The loop ends, even with `onError`, if the whole poll gets 403, if a fixed token gets 401, or if the token function throws a
+   *   LoggedOutError.
+   *
+   * The follower waits through any outage, with one exception: if the runtime does not know the authority of a node's certificate,
+   * followers and workers end with an error after the patience.
+   *
+   * A follower takes one connection, and up to 100 streams share one poll. Beyond that, the polls take turns: an idle follower then asks
+   * for each 100 streams twice a second, and news can be half a second late. While a poll gets 503, for example because the archive is
+   * away, it delays the others by a second or more in each round.
+   */
   follow<T = unknown>(streams: string | Iterable<string> | ReadonlyMap<string, string> | Record<string, string>, options: FollowOptions = {}): Follower<T> {
     const all = typeof streams === "string" ? [streams] : Symbol.iterator in streams ? [...streams] : Object.entries(streams);
     return new Follower(this.#cluster, new Map(all.map((one) => (typeof one === "string" ? [one, BEGINNING] : one))), known("follow", options, "onError", "signal"));
@@ -183,6 +243,14 @@ export class Client {
   /**
    * Handles the appends of all streams under a prefix, with the reader's other workers, until {@link drain}.
    * If the handler throws, only its stream waits, and the job comes again after a pause.
+   *
+   * A handler with `yield` gets a TypeError, because a call would not run it. If a handler blocks the event loop beyond the lease, another
+   * worker may run the job meanwhile. The worker warns, and lets the handler finish. Raise `leaseMs`, or move the work to a thread.
+   *
+   * The worker warns, and tries again after growing pauses, in three cases: its token function fails, a proxy answers in place of a node,
+   * or its only URL answers 421. If no node has served the client yet, a proxy's answer or a 421 makes `work` throw, because the URL is
+   * probably wrong. If the worker gets one of these two answers six times while it tries to store one position, it reports the job as
+   * failed.
    */
   async work<T = unknown>(reader: string, prefix: string, handler: (job: ClaimedJob<T>) => unknown, options: WorkOptions = {}): Promise<void> {
     const { leaseMs = 30_000 } = known("work", options, "concurrency", "leaseMs", "limit", "maxAttempts", "pauseMs", "timeLimitMs", "signal");
@@ -209,7 +277,12 @@ export class Client {
     return sequence;
   }
 
-  /** Yields the log's messages from the sequence `start` to the end. */
+  /**
+   * Yields the log's messages from the sequence `start` to the end.
+   *
+   * The default concern, "linearizable", shows every committed append, and needs the active master. With "majority", any node answers, but
+   * it may lag.
+   */
   async *readMessages(
     start?: number,
     options: CallOptions & { concern?: "local" | "majority" | "linearizable" } = {},

@@ -57,7 +57,12 @@ export class JobLostError extends ReplogError {
   override name = "JobLostError";
 }
 
-/** The token's function or file has failed. The `cause` is its error. */
+/**
+ * The token's function or file has failed. The `cause` is its error.
+ *
+ * A follower reports this error. Other calls throw the function's own error. But if that error is a ReplogError other than a
+ * LoggedOutError, they throw a TokenError in its place.
+ */
 export class TokenError extends ReplogError {
   override name = "TokenError";
 }

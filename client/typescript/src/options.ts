@@ -6,12 +6,20 @@ export interface ClientOptions {
   urls?: string | readonly string[];
   /** Another name for `urls`. */
   url?: string | readonly string[];
-  /** A token, or a function that returns a new one or throws a LoggedOutError. By default REPLOG_TOKEN or REPLOG_TOKEN_FILE. */
+  /**
+   * A token, or a function that returns a new one or throws a LoggedOutError. By default REPLOG_TOKEN or REPLOG_TOKEN_FILE.
+   *
+   * After a 401, the client calls the function or reads the file again.
+   */
   token?: string | (() => string | Promise<string>);
   /**
    * How long a call is repeated after its first failure, or after that of a call for which it waits; two minutes by default.
    * For a write that may be stored, the time counts from the start of that attempt.
    * On Cloudflare Workers, a write takes at most 25 s in all, unless you set this option.
+   *
+   * A call can last longer, because the client checks the patience only between two attempts. An attempt fails after 50 s of silence, but
+   * may take any time while its response arrives. The client cannot see the progress of an upload, so it waits longer for a long body. To
+   * limit a whole call, give it a `signal`.
    */
   patienceMs?: number;
   /** Replaces the global fetch, for example to trust a private authority. */
@@ -21,7 +29,7 @@ export interface ClientOptions {
    * to /v1/writes, which a mock of /v1/stream misses, and which a tracer sees in only one of the calls.
    */
   shareRequests?: boolean;
-  /** Learns of outages, failed jobs and lost leases; console.warn by default. */
+  /** Learns when an outage begins or its cause changes, when a job fails, and when a lease is lost; console.warn by default. */
   onWarning?: (text: string, cause?: unknown) => void;
 }
 

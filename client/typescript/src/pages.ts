@@ -17,7 +17,12 @@ const PLAIN_NAME = /^[\w-]+(\/[\w-]+)*$/;
 /** Consecutive appends of one stream. Nothing checks that the values have the type T. */
 export interface Page<T = unknown> {
   stream: string;
-  /** The messages of a JSON stream. */
+  /**
+   * The messages of a JSON stream.
+   *
+   * An integer beyond ±(2⁵³ − 1) is a bigint, and each smaller one a number. So a field with 64-bit ids can have either type, and
+   * `BigInt(id)` is exact for both. A number with a fraction or an exponent becomes the nearest number.
+   */
   values: T[];
   /** The bytes of any other stream. */
   data: Uint8Array;

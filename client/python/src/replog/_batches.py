@@ -113,10 +113,37 @@ class _Producer:
 
 
 class Producer(_Producer):
-    """Stores values once and in order. Threads may share it. After a failure, every call raises that error."""
+    """Stores values once and in order. Threads may share it. After a failure, every call raises that error.
+
+    The first value leaves at once. The values that arrive meanwhile share the next append, of up to 1 MB. JSON values
+    stay single values, but text and bytes are joined. Without a `content_type`, the first value decides between JSON
+    and bytes. An `append` of the client to the same stream follows the values so far. A forked child sends only its own
+    values.
+
+    After a failure, the producer sends nothing more, so the stream has no gap, and the client logs a warning. The first
+    `error.stored` values are surely stored. After an OutcomeUnknownError, the stream may also have some of the next
+    ones.
+
+    The producer fails if its stream has lost values that it has stored, through a deletion, an expiry or a restore. Its
+    error is then NotFoundError or GoneError, with a `stored` of 0. `create` applies only until the first value is
+    stored. Caps, cuts and retention are no loss.
+
+    Close each producer. Otherwise its unconfirmed values depend on how the client or the program ends:
+
+    - If you close the client, it flushes them, as Client.close describes.
+    - If your program drops its last reference to a producer of Client, they are flushed at that point, as for a file.
+      The client logs a failure, but cannot raise it. A cycle of references delays the drop, and then nothing waits.
+    - If the program or asyncio.run ends, they are flushed for at most 20 s. Hooks of atexit and logging handlers can
+      still send and flush. The client logs a loss, but cannot change the exit code.
+    - If an event loop stops without cancelling its tasks, they are lost, and the client logs that at the exit.
+    - If a signal kills the process, they are lost without a warning. SIGTERM does that by default, and so does the end
+      of a multiprocessing.Pool.
+
+    Ctrl-C ends each of these waits.
+    """
 
     def send(self, value: object, *, deadline: float | None = None) -> None:
-        """Buffers a JSON value, text or bytes. Waits only while the buffer is full.
+        """Buffers a JSON value, text or bytes. Waits only while about 4 MiB are unconfirmed.
 
         A TypeError, a ValueError or the deadline refuses only this value.
         """
@@ -132,7 +159,12 @@ class Producer(_Producer):
         finish(self._buffer().flush(until(deadline)))
 
     def close(self, *, deadline: float | None = None) -> None:
-        """Flushes, and takes no more values. The stream stays open. With `create`, it exists even without a value."""
+        """Flushes, and takes no more values. The stream stays open. With `create`, it exists even without a value.
+
+        Such an empty stream is of JSON by default. The deadline ends only the wait, and the producer goes on. The end
+        of `with` closes the producer too, but after an error it creates no stream. After a cancellation or Ctrl-C, it
+        waits for at most 2 s.
+        """
         finish(self._close(until(deadline)))
 
     def __enter__(self) -> Producer:
@@ -165,7 +197,11 @@ class AsyncProducer(_Producer):
     """The producer for asyncio. Its methods are those of Producer. A cancelled call does not stop it."""
 
     async def send(self, value: object, *, deadline: float | None = None) -> None:
-        """Like Producer.send. Concurrent calls keep the order in which they have begun."""
+        """Like Producer.send. Concurrent calls keep the order in which they have begun.
+
+        Await each `send` before the next, because an awaited one overtakes one in a new task. In a task that is being
+        cancelled, `send` may wait up to 2 s for its value to be stored, because the event loop may be about to end.
+        """
         part, buffer = self._encode(value), self._buffer()
         had_sender = buffer.has_sender
         if not buffer.offer(part):

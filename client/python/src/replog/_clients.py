@@ -62,13 +62,19 @@ class _Client(_Calls):
 
         urls: the master and its standbys, or one address that reaches them. By default REPLOG_URL, or localhost:8080.
         token: a token, or a function that returns a new one. By default REPLOG_TOKEN or REPLOG_TOKEN_FILE.
+            After a 401, the client calls the function or reads the file again. Nothing interrupts a function that
+            blocks, not even a deadline.
         ca_file: the only authority to trust, as PEM. By default REPLOG_TLS_CA_FILE, or the public authorities.
         patience: how long a call is repeated after its first failure, or after a write that may be stored has left.
-        encoder: converts a value that JSON lacks, such as a datetime, like `default` of json.dumps.
+            If the call waits behind other calls, the time counts from their first failure.
+        encoder: converts a value that JSON lacks, such as a datetime, a Decimal or a UUID. It is a function like
+            `default` of json.dumps, for example `str`, or a subclass of JSONEncoder.
         share_requests: concurrent appends, and the finishes of workers, share requests to /v1/writes. Turn it off
             if a mock or a tracer must see a request for each call.
 
-        Each call takes a `deadline`: the seconds that it may take in all.
+        Each call takes a `deadline`: the seconds that it may take in all. Without one, a call can last longer than its
+        patience, because the client checks the patience only between two attempts. An attempt fails after 50 s of
+        silence, but may take any time while its response arrives.
         """
         nodes = _parse((os.environ.get("REPLOG_URL") or "localhost:8080") if urls is None else urls)
         token = _token_of_environment() if token is None else token
@@ -180,7 +186,13 @@ class AsyncPools(_Calls):
 
 
 class Client(_Client):
-    """The blocking client. Threads may share it, and a forked child may go on using it."""
+    """The blocking client. Threads may share it, and a forked child may go on using it.
+
+    A client has at most 32 open requests, and 32 more for `append_message`. Further calls wait in order. Followers and
+    workers never wait behind these calls.
+
+    The logger "replog" warns when an outage begins or its cause changes, when a job fails, and when a lease is lost.
+    """
 
     _new_runtime = Blocking
 
@@ -214,10 +226,15 @@ class Client(_Client):
     ) -> str:
         """Appends bytes or one JSON value exactly once, and returns an offset at or after its end.
 
-        at: raises OffsetMismatchError unless the stream ends at this offset.
-        key: a later call with the same key stores nothing, while the stream remembers the key.
+        at: raises OffsetMismatchError unless the stream ends at this offset. The result is safe to use as the next
+            `at`. A repetition with `key` and `at` returns `at`.
+        key: a later call with the same key stores nothing, while the stream remembers the key. A key is a string, an
+            integer or a UUID, with at most 200 bytes in percent-encoding.
         create: creates the stream if it does not exist. A dict has the arguments of `create`, such as {"ttl": 60}.
         content_type: the stream's type, if it is neither JSON nor application/octet-stream.
+
+        The client refuses NaN, infinity, and a dict in which two keys become the same JSON key, such as 1 and "1". It
+        then stores nothing of the call. For types that JSON lacks, give the client an `encoder`.
         """
         settings = _streams.settings_of(create)
         content = _streams.encode(value, content_type or (settings or {}).get("content_type"), self._to_json)
@@ -233,7 +250,10 @@ class Client(_Client):
         create: Create = False,
         deadline: float | None = None,
     ) -> str:
-        """Like append, for several JSON values. The stream gets all of them or none."""
+        """Like append, for several JSON values. The stream gets all of them or none.
+
+        One string, bytes or dict in place of the values is a TypeError.
+        """
         content, settings = _streams.encode_all(values, self._to_json), _streams.settings_of(create)
         return finish(_streams.append(self._cluster, name, content, at, key, settings, deadline))
 
@@ -264,6 +284,19 @@ class Client(_Client):
         A stream that cannot be read leaves the follower. Its error goes to `on_error`, or else is raised.
         `on_error` also learns when the token function or a proxy fails, and the follower then asks again.
         Each loop ends without an error after `deadline`, and when the client is closed.
+
+        The follower waits through any outage. The following failures concern all its streams:
+
+        - If the token function fails, or a new token gets 401, the follower calls `on_error`, keeps all its streams,
+          and tries again after growing pauses.
+        - It does the same if the client's only URL answers 421, or if a proxy answers in place of a node, for example
+          with 404. But if no node has served the client yet, the loop ends, because the URL is probably wrong.
+        - The loop ends, even with `on_error`, if the whole poll gets 403, if a fixed token gets 401, or if the token
+          function raises LoggedOutError.
+
+        A follower takes one connection, and up to 100 streams share one poll. Beyond that, the polls take turns: an
+        idle follower then asks for each 100 streams twice a second, and news can be half a second late. While a poll
+        gets 503, for example because the archive is away, it delays the others by a second or more in each round.
         """
         return Follower(self._cluster, streams, on_error, deadline)
 
@@ -276,8 +309,13 @@ class Client(_Client):
     ) -> Watcher:
         """Yields each stream under a prefix, then "synced", and then each change. The prefix is empty, or ends in "/".
 
-        `on_error` learns when the token function or a proxy fails, and the watcher then asks again.
+        `on_error` learns when the token function or a proxy fails, and the watcher then asks again. Without
+        `on_error`, the loop raises that error.
         Each loop ends without an error after `deadline`, and when the client is closed.
+
+        A stream that was deleted and created again gives "deleted", and then "stream". The watcher takes one
+        connection, waits through outages, and then yields only what has changed. It reconnects after 30 s of silence,
+        so a proxy must not buffer its response.
         """
         return Watcher(self._cluster, prefix, on_error, deadline)
 
@@ -304,6 +342,13 @@ class Client(_Client):
         concurrency: the most jobs at once, each of another stream. Above 1, the handler runs on that many threads.
         max_attempts: the master parks a job that has failed this often, until a retry. By default it parks none.
         pause: returns the pause after a failed attempt, from its number. By default it doubles from 1 s to 5 min.
+
+        A handler with `yield` gets a TypeError, because a call would not run it.
+
+        The worker warns, and tries again after growing pauses, in three cases: its token function fails, a proxy
+        answers in place of a node, or its only URL answers 421. If no node has served the client yet, a proxy's answer
+        or a 421 makes `work` raise an error, because the URL is probably wrong. If the worker gets one of these two
+        answers six times while it tries to store one position, it reports the job as failed.
         """
         if inspect.iscoroutinefunction(handler):
             raise TypeError("an async handler needs replog.AsyncClient")
@@ -323,6 +368,10 @@ class Client(_Client):
         Followers, watchers and workers return, and other calls raise an error. The flush takes at most one patience in
         all, and no time in a signal handler. Raises an error if values remain, or a producer's failure that no call
         has raised.
+
+        In a signal handler, or in a function that a producer calls, `close` gives up the unconfirmed values at once. So
+        call sys.exit() in a signal handler instead. After a cancellation or Ctrl-C, the end of `with` waits for at most
+        2 s. A running job is told to stop, and is released.
         """
         finish(self._close())
 
@@ -335,7 +384,19 @@ class Client(_Client):
 
 
 class AsyncClient(_Client):
-    """The client for asyncio. Its methods are those of Client. Any number of event loops may use it."""
+    """The client for asyncio. Its methods are those of Client. Any number of event loops may use it.
+
+    The bounds on open requests apply to each event loop. You may cancel any call; the outcome of a cancelled write is
+    unknown.
+
+    The writes to one stream keep the order in which they begin to run. An awaited call begins at once, and a task
+    begins in the event loop's next round. So the arguments of one `gather` keep their order, but an awaited append
+    overtakes a task that you have just created.
+
+    `close_stream` and `delete` first let the tasks begin that were created before the call. They follow each write that
+    such a task makes before it waits for anything else. Where you await them directly, writes that other tasks begin in
+    the next four rounds also come first. So await a `delete` before you start the writes that must follow it.
+    """
 
     _new_runtime = Asyncio
 
@@ -387,7 +448,10 @@ class AsyncClient(_Client):
         return await _streams.append(self._cluster, name, content, at, key, settings, deadline)
 
     async def commit(self, writes: Writes, *, deadline: float | None = None) -> list[str | None]:
-        """Like Client.commit. It takes its turn among the writes to each of its streams."""
+        """Like Client.commit. It takes its turn among the writes to each of its streams.
+
+        If you cancel a commit, it can still arrive after a later append.
+        """
         return (await commit(self._cluster, writes, self._to_json, deadline)).offsets
 
     def producer(self, name: str, *, create: Create = False, content_type: str | None = None) -> AsyncProducer:
@@ -427,7 +491,11 @@ class AsyncClient(_Client):
         max_attempts: int | None = None,
         pause: Pause | None = None,
     ) -> None:
-        """Like Client.work. Each handler runs as a task, which is cancelled if the handler must stop."""
+        """Like Client.work. Each handler runs as a task, which is cancelled if the handler must stop.
+
+        If a handler blocks the event loop beyond the lease, the worker warns, and another worker may run the job
+        meanwhile. Raise `lease`, or move the work to a thread, as with asyncio.to_thread.
+        """
         await self._work(reader, prefix, handler, Options(lease, limit, time_limit, concurrency, max_attempts, pause))
 
     def drain(self, grace: float = 25) -> Drain:

@@ -50,11 +50,19 @@ class JobLostError(ReplogError):
 
 
 class DecodeError(ReplogError):
-    """The stream has a value that Python cannot decode. For a follower, problem["resumeOffset"] leads past it."""
+    """The stream has a value that Python cannot decode. For a follower, problem["resumeOffset"] leads past it.
+
+    An example is an integer of more than 4300 digits, unless you call sys.set_int_max_str_digits. A follower first
+    yields the appends before that value. A worker reports the job as failed.
+    """
 
 
 class TokenError(ReplogError):
-    """The token's function or file has failed. `__cause__` is the failure."""
+    """The token's function or file has failed. `__cause__` is the failure.
+
+    A follower reports this error. Other calls raise the function's own error. But if that error is a ReplogError other
+    than LoggedOutError, they raise TokenError in its place.
+    """
 
 
 class LoggedOutError(ReplogError):

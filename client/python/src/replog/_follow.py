@@ -40,7 +40,10 @@ class _Follower:
         return dict(self._offsets)
 
     def add(self, name: str, offset: str = BEGINNING) -> None:
-        """Also follows this stream from the next poll on, unless it is followed already."""
+        """Also follows this stream from the next poll on, unless it is followed already.
+
+        Call `add` and `remove` in the loop's body. If you call them from elsewhere, the change can take up to 20 s.
+        """
         self._offsets.setdefault(name, offset)
 
     def remove(self, name: str) -> None:

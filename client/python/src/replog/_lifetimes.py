@@ -25,6 +25,9 @@ async def set_lifetime(
 
     With `at`, raises OffsetMismatchError unless the stream ends at this offset.
     Raises OutcomeUnknownError if the response is lost and the stream has another lifetime.
+
+    The client never repeats such a request, because that could undo somebody's later change.
+    `expires_at` is a datetime with a time zone.
     """
     if (ttl is None) == (expires_at is None):
         raise ValueError("set_lifetime needs exactly one of ttl and expires_at; keep ends the expiry")

@@ -57,7 +57,11 @@ async def read_messages(
     concern: Literal["local", "majority", "linearizable"] = "linearizable",
     deadline: float | None = None,
 ) -> AsyncIterator[Message]:
-    """Yields the log's messages from the sequence `start` to the end."""
+    """Yields the log's messages from the sequence `start` to the end.
+
+    The default concern, "linearizable", shows every committed append, and needs the active master. With "majority", any
+    node answers, but it may lag.
+    """
     end, limit = until(deadline), _LEAST_PAGE
     while True:
         query = {"from": start, "concern": concern, "limit": limit, "show": "messages"}

@@ -25,7 +25,7 @@ class Page:
 
     stream: str
     values: list[Any]
-    """The messages of a JSON stream."""
+    """The messages of a JSON stream. Integers are exact, and other numbers are floats."""
     data: bytes
     """The bytes of any other stream."""
     offset: str

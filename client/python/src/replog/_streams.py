@@ -83,6 +83,9 @@ async def fork(
 
     at: the offset of the last append that the fork takes. The source's end by default.
     ttl: the fork expires after this time without a use. By default it inherits the source's lifetime.
+
+    The call is safe to repeat. Without `at`, it takes what the source has stored by then, so first wait for your
+    appends and flush your producers.
     """
     headers = {
         "Stream-Forked-From": f"/v1/stream/{path_of(source)}",
@@ -217,6 +220,9 @@ async def read(
     last: reads this many appends, the newest ones before `before`. Fewer mean that the stream has no older ones.
     before: the `start` of a newer page, or the offset of an append, which the page then includes. The end by default.
     limit: reads this many appends after the offset. Fewer mean that the stream has no newer ones.
+
+    Only a read with `last` or `limit` returns a HistoryPage, which has `start` and `appends`. If a cap, a cut or
+    retention has passed `before`, the read raises GoneError. If that happens during the call, the page ends there.
     """
     if last is not None or before is not None or limit is not None:
         return await read_history(cluster, name, offset, last, before, limit, until(deadline))
@@ -241,7 +247,11 @@ async def cut(cluster: Cluster, name: str, offset: str, *, deadline: float | Non
 
 
 async def close_stream(cluster: Cluster, name: str, *, deadline: float | None = None) -> str:
-    """Flushes the stream's producers, ends the stream for good, and returns its last offset. Its data stays."""
+    """Flushes the stream's producers, ends the stream for good, and returns its last offset. Its data stays.
+
+    If a producer has failed and no call has raised its error yet, this call raises it and leaves the stream alone. A
+    client keeps the latest 1000 such failures; older ones are only in the log.
+    """
     request = _request("POST", name, until(deadline), headers={"Stream-Closed": "true"}, is_write=True)
     async with turn(cluster, name, request):
         await _flush_producers(cluster, name, request.until)
@@ -252,6 +262,8 @@ async def delete(cluster: Cluster, name: str, *, deadline: float | None = None) 
     """Flushes the stream's producers, and deletes the stream if it exists.
 
     Raises OutcomeUnknownError if the response is lost and the stream exists, because it may be a new one.
+
+    Like close_stream, it leaves the stream alone if it has to raise the failure of a producer.
     """
     request = _request("DELETE", name, until(deadline), is_write=True, is_repeatable=False)
     async with turn(cluster, name, request):

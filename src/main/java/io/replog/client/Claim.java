@@ -91,6 +91,9 @@ public record Claim(String stream, String from, StreamPage page, long attempt, l
      * Learns that a stream cannot be read at the reader's position, for example with 410 after
      * retention has passed it. The stream returns after each pause, until somebody moves the
      * reader. By default this throws, which ends {@link ReplogClient#work}.
+     *
+     * <p>To go on after appends that are gone, override this method, and store the problem's {@code
+     * resumeOffset} as the position.
      */
     default void onUnreadable(String stream, ProblemException cause) throws ClientException {
       throw cause;

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The token of a client and the certificates that it trusts.
  *
+ * <p>A token may have up to 6 KiB.
+ *
  * @param token sent with every request as a bearer token, null for none; {@link #toString} hides it
  * @param tls determines the trusted certificates; null: those of the JDK's trust store
  */

@@ -5,6 +5,9 @@ import java.time.Duration;
 /**
  * Timeouts and retries of a {@link ReplogClient}.
  *
+ * <p>By default, a call has 3 s to connect and 10 s for its response to begin, and makes four
+ * attempts. A long upload gets more time.
+ *
  * @param connect the timeout for connecting, above 0
  * @param answer the timeout for the response to a request that the node answers immediately, above
  *     0. For the body of a response, it limits each silence, not the whole transfer. A list or a

@@ -84,6 +84,8 @@ public final class NamedStream {
   /**
    * The options of {@link #appendWith}.
    *
+   * <p>A stream that the append creates has no TTL and no caps.
+   *
    * @param key the stream stores nothing if it has had this key, also from Python or TypeScript. It
    *     remembers its latest 1000 keys and producers. At most 200 bytes in percent-encoding
    * @param create whether the append creates the stream if it does not exist
@@ -231,6 +233,8 @@ public final class NamedStream {
   /**
    * Changes when the stream expires; {@link Lifetime#UNLIMITED} keeps it. After a lost response,
    * the call looks the lifetime up, and fails with an unknown outcome unless it is the wanted one.
+   *
+   * <p>The call never repeats such a request, because that could undo somebody's later change.
    */
   public void setLifetime(Lifetime lifetime) throws ClientException {
     new LifetimeChange(this, lifetime, "").run(retries);
@@ -329,6 +333,15 @@ public final class NamedStream {
   /**
    * Starts a producer. Its items are bytes, or for a JSON stream one value each. The result of an
    * item is the offset after its batch.
+   *
+   * <p>If the stream has lost the producer's confirmed appends through a deletion, an expiry or a
+   * restore, the producer fails with 404 or 410, and appends nothing more. It goes on if a cap, a
+   * cut or retention has taken them.
+   *
+   * <p>The master can forget an idle producer, which then goes on. That needs a patience of at most
+   * five minutes, and a stream without an {@link OutageListener}. A forgotten producer fails with
+   * an unknown outcome only if the response to its next batch is lost, and the stream has grown
+   * since its last batch.
    */
   public Producer<byte[], String> producer(String contentType) {
     return producer(contentType, Producer.Options.DEFAULT.bufferBytes());

@@ -25,7 +25,18 @@ import org.jspecify.annotations.Nullable;
  * order. Futures complete in order on the producer's thread; their callbacks should not block. This
  * class is thread-safe.
  *
- * <p>Closing the client flushes the producer, and so does the end of the program, for at most 20 s.
+ * <p>Closing the client flushes the producer, and so does the end of the program, for at most 20 s,
+ * or 2 s after Ctrl-C. The end of the program prints a loss, but cannot change the exit code. The
+ * JVM runs all shutdown hooks at once, so a hook of yours that sends must also flush.
+ *
+ * <p>A batch has up to 512 KiB, and {@link #send} waits by default while 4 MiB are unconfirmed. A
+ * producer of messages repeats an unanswered batch with the same key, by default for up to two
+ * minutes. With {@code deduplication=content}, the master compares whole batches.
+ *
+ * <p>If a restore has removed messages that the producer had confirmed, the producer fails, and
+ * {@link HoleCheck#isHole} is true. The producer checks for such a loss after a second's pause or a
+ * failed attempt. If that check gets no answer, the producer notices the loss only after it has
+ * appended another batch. Its failure then names that batch's sequences.
  *
  * @param <T> an item
  * @param <R> the result for one item

@@ -191,6 +191,32 @@ public final class ReplogClient implements AutoCloseable {
    * Appends messages. Returns when the write concern is met or the timeout of the append has
    * passed.
    *
+   * <p>A master forgets keys, but an append may wait for its copies for hours. So the client first
+   * sends an append that has a key with a timeout of 2 s, to learn its sequence and epoch. Then it
+   * waits by that position. <b>Once a node has named the sequence, the client stores the append
+   * once, however long it waits.</b> Producers and the commands do the same.
+   *
+   * <ul>
+   *   <li>If the node stays silent, the client asks its URLs for the active master every 5 s, and
+   *       leaves the node once another master leads. With a token for a prefix, that needs the URLs
+   *       of several nodes. At a paused single master, the client goes on waiting. Only a producer
+   *       gives up, once no URL has answered for its patience plus 30 s.
+   *   <li>If a proxy ends the request, or the request has been open for 90 s at a healthy master,
+   *       the client sends it again. The 90 s do not apply to a waiting {@code certified} append.
+   *   <li>If a new master has rolled the entry back, the client appends anew, with your expected
+   *       sequence.
+   *   <li>If a restore has removed the committed entry, the call fails, and {@link
+   *       HoleCheck#isHole} is true.
+   *   <li>If no read can show the entry, for example after a trim, the client takes it as stored if
+   *       it has seen it committed. Otherwise the outcome is unknown.
+   *   <li>If no node has named a sequence, the client repeats the append only within the patience,
+   *       counted from the start of the first unanswered attempt.
+   * </ul>
+   *
+   * <p>If a failure's {@link ClientException#isKeyUnreliable} is true, look for the entry before
+   * you repeat the append. An append without a key is one request, which stays at its node even if
+   * that node is frozen.
+   *
    * @throws LostAnswerException if the outcome is unknown: the messages may or may not be in the
    *     log
    */
@@ -290,6 +316,10 @@ public final class ReplogClient implements AutoCloseable {
   /**
    * Like {@link #stream(String, Failover)}, but once a node has answered, calls wait for the
    * cluster without a time limit.
+   *
+   * <p>The listener also learns of each new cause of an outage. The first batch of a producer is an
+   * exception: once an attempt has perhaps stored it, the producer repeats it only for the
+   * patience.
    */
   public NamedStream stream(String name, Failover failover, OutageListener outages) {
     return new NamedStream(patient(failover).waiting(outages), name);
@@ -302,6 +332,9 @@ public final class ReplogClient implements AutoCloseable {
    * when the handler says so or throws anything but a {@link Wait}, and fails when its patience
    * ends, after an interrupt, and after {@link #close}. A {@link #worker} goes on instead, and can
    * be drained.
+   *
+   * <p>This worker has three switches of {@link Worker.Options} off: {@code growingPauses}, {@code
+   * goesOn} and {@code waitsForCluster}.
    *
    * @throws ProblemException with status 409 or 507 if the master has no room for a position
    */
@@ -380,6 +413,11 @@ public final class ReplogClient implements AutoCloseable {
    * returns false. Changes that arrive together may give one call. Once a node has answered, the
    * watch waits out any outage, and then reports what it has missed. It fails after an interrupt
    * and after {@link #close}. It renews no TTL.
+   *
+   * <p>The watch connects again when its response ends, or stays silent for 30 s. It compares the
+   * new list with what the listener knows, and reports only the differences. A stream that was
+   * deleted and created again gives {@link StreamChange.Deleted} and then {@link
+   * StreamChange.Updated}. This form of the call logs an outage.
    *
    * @param prefix empty, or ends with a slash
    */
@@ -480,6 +518,8 @@ public final class ReplogClient implements AutoCloseable {
    * Follows the log: passes existing and new messages to the listener until the listener returns
    * false. If the connection is lost after the first successful one, the client reconnects and
    * continues after the last received entry.
+   *
+   * <p>A tail that has connected once tries without a time limit.
    *
    * @param from the first sequence; 0: start at the first entry of the log
    * @param concern {@code local} or {@code majority}; null: the default of the node

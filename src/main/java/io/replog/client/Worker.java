@@ -15,6 +15,14 @@ import org.jspecify.annotations.Nullable;
  * <p>The worker tells a handler to stop by interrupting its thread: if the lease is lost, at the
  * time limit, and after the grace period of {@link #drain}. It waits for that handler, and stores
  * no position, whatever the handler returns.
+ *
+ * <p>A handler that ignores interrupts keeps its stream until it returns. An interrupt closes a
+ * {@link java.nio.channels.FileChannel} that the handler is using, so open such a channel for each
+ * page. Your own interrupt, such as that of {@code shutdownNow()}, ends the worker. It does so also
+ * if the handler throws an exception whose direct cause is the {@link InterruptedException}.
+ *
+ * <p>Warnings go to {@link System.Logger}, unless the handler overrides {@code onWarning}, {@code
+ * onConflict}, {@code onAllSkipped}, {@code onOutage} or {@code onNewCause}.
  */
 public final class Worker {
   private static final long DRAIN_CHECK_MILLIS = 20;
@@ -31,6 +39,10 @@ public final class Worker {
 
   /**
    * How a worker deals with slow work, failures and outages.
+   *
+   * <p>Without {@code goesOn}, the worker throws in the cases that this option names. Without
+   * {@code waitsForCluster}, it throws when its retries end, because the cluster is away or answers
+   * a claim with 500.
    *
    * @param timeLimit after which a handler is told to stop, and its page has failed; null for none
    * @param growingPauses whether a failed page waits 1 s to 5 min, rather than one lease

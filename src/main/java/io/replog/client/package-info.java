@@ -21,9 +21,27 @@
  * io.replog.client.Failover} names other nodes and a time limit; without one, {@link
  * io.replog.client.Limits#attempts} applies. A read continues after the last received entry.
  *
+ * <ul>
+ *   <li>Producers and streams always have a failover. A call without one repeats a 429 for 30 s,
+ *       and fails at once after a 421 or without a connection. By default it makes four attempts
+ *       after a lost response, a 504, a proxy's 408 or 5xx, or a 503 with {@code Retry-After}.
+ *   <li>Some calls are not safe to repeat, so they fail once an attempt has perhaps succeeded.
+ *       These are an append without a key, to the log or to a stream, a stream's {@code delete},
+ *       and {@code removeSecondary}.
+ *   <li>If an attempt of a write may have succeeded and a later one is refused, the call throws a
+ *       {@link io.replog.client.LostAnswerException}.
+ *   <li>A call fails at once if it cannot wait as long as {@code Retry-After} asks.
+ * </ul>
+ *
  * <p><b>Timeouts.</b> {@link io.replog.client.Limits} defines them. An append without a timeout
  * waits for its copies without limit. Interrupting the thread ends every wait, and {@link
  * io.replog.client.ReplogClient#close} ends all running calls.
+ *
+ * <p>To give a call a deadline, run it in an executor, and cancel its future. The call then throws,
+ * and closes its connection. No wait pins a virtual thread.
+ *
+ * <p><b>Text.</b> A message, key or name with half a surrogate pair gets an {@link
+ * IllegalArgumentException}, because UTF-8 cannot encode it.
  */
 @NullMarked
 package io.replog.client;

@@ -6,15 +6,90 @@ openapi: 3.1.0
 info:
   title: replog
   version: "1"
-  description: >-
-    An ordered, replicated, durable, append-only log, where every append says how many copies it
-    wants before it is answered. Times are milliseconds. Unknown fields and parameters are refused
-    by name. Anything whose first line has more than 4096 bytes is answered 414, with more than 8192
-    bytes of headers 431. A request for a host name that the node does not have is answered 421
-    unknown-host; a request other than GET and HEAD from a web page of another site 403 cross-site.
-    Once a node belongs to a cluster, it names the cluster's id in the header Replog-Cluster of each
-    response to a caller whom it admits. A request with another id in that header is answered 421
-    other-cluster.
+  description: |
+    An ordered, replicated, durable, append-only log, where every append says how many copies it wants before it is answered.
+    Times are milliseconds. Unknown fields and parameters are refused by name.
+
+    <details><summary>Errors</summary>
+
+    An error is `application/problem+json` (RFC 9457). Its `type` is `urn:replog:problem:NAME`, its `detail` names the cause, and further fields have the facts.
+    **If an append gets an error other than 500 or 504, nothing of it is in the log.**
+    A node may answer `overloaded` before it checks the request, so an invalid request can get 503 too.
+
+    | status and name | cause |
+    |---|---|
+    | 400 `invalid-request` | The request is malformed, or a field is missing, unknown or invalid |
+    | 401 `unauthenticated`, 403 `forbidden` | The token is missing or unknown, or lacks the role in `needs` |
+    | 403 `cross-site` | A web page of another origin sent the request, or a browser prefetches it |
+    | 403 `producer-fenced` | A stream's producer has written with a newer epoch |
+    | 404 `not-found` | The entry, stream, secondary or path does not exist, or faults are not enabled |
+    | 405 `method-not-allowed`, 406 `not-acceptable`, 415 `unsupported-media-type` | The path does not support this method, format, charset or encoding |
+    | 408 `too-slow`, 413 `too-large`, 414 `uri-too-long`, 431 `headers-too-large` | The request exceeds a limit of docs/reference/limits.md |
+    | 409 `conflict` | A write to a stream, a secondary's registration or an entry sent by hand contradicts what the node has. Or a cap, cut or erasure needs compaction |
+    | 409 `not-committed`, 503 `not-certified` | The entry cannot get a receipt yet. `missing` names the nodes that have not signed |
+    | 409 `log-truncated` | The log does not have the entry at this cursor. Discard what you have read after `commonCursor`, and continue there |
+    | 410 `trimmed` | The entry is gone, and the log begins at `firstSequence`. In an accepted gap, `firstSequence` and `afterGap` name the entry after the gap |
+    | 410 `compacted` | A list of raw entries would run into a hole. Repeat it with the problem's `limit`, with `sparse=true`, or without `show=entries` |
+    | 410 `gone` | The stream does not have the data at this offset. Or the stream is deleted, and still has forks |
+    | 412 `sequence-mismatch` | `expectedSequence` is not `nextSequence` |
+    | 412 `stream-exists` | A `PUT` with `If-None-Match: *` has found the stream |
+    | 412 `offset-mismatch` | `If-Match` is not the stream's end, or not the reader's position. `offset` has the actual value |
+    | 421 `not-master`, `not-secondary` | The request needs a node with another role. A standby answers `not-master` only if it cannot forward the request. `active` is the master's URL, if the node knows it |
+    | 421 `unknown-host` | The node does not have the name in `Host` |
+    | 421 `other-cluster` | The request's `Replog-Cluster` is not the id of the node's cluster. Responses have that id in the same header, and the clients send it to their other URLs |
+    | 422 `key-reused` | The idempotency key belongs to another message |
+    | 422 `wait-refused` | The master cannot defer or park a job, and `detail` has the cause. The lease goes on |
+    | 500 `injected-fault` | Somebody switched on a fault. `appended` says whether the message is in the log |
+    | 500 `internal-error` | This is a bug, and the node has logged its cause. An append may be in the log |
+    | 502 `node-unreachable` | Another node did not answer |
+    | 503 `no-quorum`, `not-active`, `overloaded`, `disk-failed` | The node cannot serve the request now. Repeat it after `Retry-After` |
+    | 503 `archive-unavailable` | The archive does not answer, or lacks an intact object; `detail` has the cause. In a gap, `afterGap` is the next archived entry, if there is one |
+    | 503 `log-damaged` | The node is repairing the damage at `file`, `offset` and `sequence` |
+    | 503 `behind`, `rolled-back` | The node lacks the entry or its kept file so far, or truncated its log during the read |
+    | 504 `unknown-outcome` | The master lost its role or its disk while the append waited, or did not answer a standby |
+    | 507 `disk-full` | The master's disk is full, or a node's disk has reached its reserve |
+    | `other-error` | The HTTP server has failed the request with a status that has no other name |
+
+    </details>
+
+    <details><summary>Spellings</summary>
+
+    A node accepts the following variants of a request, because each has only one possible meaning. It never changes the text of a message.
+    The bodies and parameters of streams follow their own protocol instead.
+
+    | what | accepted |
+    |---|---|
+    | names and keywords | any letter case: `W=Majority` |
+    | numbers and booleans | `2`, `2.0`, `2e0`, `"2"`; `true`, `"TRUE"`, `1` |
+    | `null` | in place of an absent field |
+    | before JSON or any line | a byte-order mark; empty lines; before JSON also spaces |
+    | media types | aliases such as `text/json` and `application/jsonl`. A body without a media type counts as JSON if it begins with a brace, and otherwise as text |
+    | charsets | UTF-8 by default. The node converts a named charset, and UTF-16 with a byte-order mark, to UTF-8 |
+    | gzip | a body with `Content-Encoding: gzip`; a list with `Accept-Encoding: gzip`. Limits count unpacked bytes. After the compressed data, a body may have only bytes with the value 0 |
+
+    </details>
+
+    <details><summary>Rules for all requests</summary>
+
+    Anything whose first line has more than 4096 bytes is answered 414, with more than 8192 bytes of headers 431.
+    A request for a host name that the node does not have is answered 421 `unknown-host`.
+    A request other than GET and HEAD from a web page of another site is answered 403 `cross-site`.
+
+    A node accepts the requests of a page whose host is one of the node's own names.
+    But the browser shows that page the responses only if the node itself has served the page, or if `REPLOG_HTTP_ORIGINS` lists the page's origin.
+
+    Once a node belongs to a cluster, it names the cluster's id in the header `Replog-Cluster` of each response to a caller whom it admits.
+    A request with another id in that header is answered 421 `other-cluster`.
+
+    A client may pipeline requests. Appends then run together and get their sequences in order; any other request waits for the earlier ones.
+    If the response to an HTTP/1.0 request has no `Content-Length`, the node closes the connection after it.
+
+    A client may close its output after a request, as `nc -N` does.
+    The node cannot tell such a client from one that has left, so the node lets the request wait for at most 5 s more.
+    Then an append gets 202 (504 through a standby), a long poll gets its list, and an event stream ends.
+    With TLS, the client's `close_notify` closes the connection in both directions.
+
+    </details>
   license: {name: Apache-2.0, identifier: Apache-2.0}
 servers:
   - url: /
@@ -97,10 +172,32 @@ paths:
       tags: [log]
       operationId: append
       summary: Append one message or a batch
-      description: >-
-        A master appends, a standby passes it on to the active master. For senders whose body is no append
-        request, the query parameter body=raw stores the body as one message, body=array each element of a
-        JSON array, and body=lines each line.
+      description: |
+        A master appends, a standby passes it on to the active master. If a client disconnects while it waits, its message stays in the log.
+
+        | `Content-Type` | the body is |
+        |---|---|
+        | `application/json` | an object of the schema Append |
+        | `text/plain` | one message. A text that is a valid append in JSON gets 400 |
+        | `application/x-ndjson` | a batch: each line is a message. LF or CR LF ends a line, CR alone does not. Empty lines are skipped |
+        | `application/*+json`, for example `application/cloudevents+json` | one message, stored byte for byte |
+        | `application/x-www-form-urlencoded`, which `curl -d` sends, or none | JSON if it begins with `{`, and otherwise one message. The node decodes no form. An append as a form, such as `message=a&w=2`, gets 400, and so does one that cmd.exe has left in single quotes |
+
+        For senders whose body is no append request, the query parameter `body=raw` stores the body as one message.
+        `body=lines` stores each line as a message, and `body=array` each element of a JSON array, byte for byte.
+
+        With `replog.deduplication=content`, the master also recognizes a repeated message without a key.
+        If the master knows the request's key, it goes by the key, not by the message.
+        If a known message comes with a new key, the master treats it as a repetition, and does not store the new key.
+
+        A standby adds `Replog-Forwarded-By` to the master's response. In these cases, the standby answers by itself:
+
+        - 421 if the query and the forwarded headers exceed 2 KiB or 16 headers.
+        - 503 if it reaches no master, or if the master rejects its certificate.
+        - 504 if it has sent the append, and gets no response. It stops waiting as soon as the connection breaks, `timeoutMs` plus 3 s have passed since the upload last advanced, or it has known no master for 3 s.
+
+        No node can sign an entry that a trim or an erasure has taken out of its log.
+        So with `w=certified`, the retry of such an append gets 202 with `committed: true`. Do not repeat that append again.
       parameters: &appendParameters
         - name: w
           in: query
@@ -113,7 +210,7 @@ paths:
         - {name: expectedSequence, in: query, schema: {type: integer, format: int64, minimum: 1}}
         - name: status
           in: query
-          description: 200 answers 200 in place of 201, for clients that take no other status
+          description: 200 answers 200 in place of 201 and 204, for clients that take no other status
           schema: {type: integer, enum: [200, 201], default: 201}
         - name: import
           in: query
@@ -128,9 +225,9 @@ paths:
         - name: Prefer
           in: header
           description: >-
-            return=representation adds the list of all messages. With
+            return=representation adds the list of all messages, unless the node lacks the memory or a kept file. With
             return=minimal a 201 has only the sequence fields of its schema,
-            so a generated client that checks required fields must not send it
+            so a generated client that checks required fields must not send it. Responses with another status stay as they are
           schema: {type: string}
       x-parameters: &bodyParameter
         - name: body
@@ -254,6 +351,37 @@ paths:
       tags: [log]
       operationId: read
       summary: Read the log, wait for it, follow it
+      description: |
+        Without parameters, the node lists all messages of its local log. To include archived entries, name a start such as `from=1`.
+        Responses forbid caching, because a rollback or a restore changes what a URL shows.
+        All formats escape U+0085, U+2028 and U+2029, at which some line readers split.
+        If the node cannot finish a list, it omits the last HTTP chunk, so your HTTP client reports an error. Over HTTP/1.0, it resets the connection instead.
+
+        **Live tails.** An idle tail sends a comment every 10 s. On a node that is cut off from the master, the comment is `: no master`.
+        The tail stays open, so that it outlasts a master's restart; if you know another node, continue there.
+        The Java client and `replog tail` warn and do so. A removed secondary ends its tails.
+        A node recognizes an `EventSource` by the header `Cache-Control: no-cache`. At `replog.limits.streams`, it answers one with 200 and a `retry:` line instead of 503.
+
+        **Trims.** If a trim overtakes a response, that response ends early, and the request that continues it gets 410.
+        A follower that has seen every trimmed message gets no error.
+        Once retention has taken its last message, an empty JSON list has a later `cursor`, and an idle tail sends a later `id` without data. Keep that cursor too.
+
+        **Holes.** Compaction leaves holes where old raw entries were. With `sparse=true`, `limit` and `last` count only the entries that the node sends.
+        A read of trimmed messages still gets 410. So does a read with the cursor of a raw entry inside a hole, because the node cannot check that cursor.
+        Continue with `from` instead. Without `sparse=true`, no response with `show=entries` skips an entry:
+
+        | request | answer |
+        |---|---|
+        | a read that starts in a hole; `/messages/N`, its receipt or `/hash/N` for an `N` in a hole | 410 `trimmed`; `firstSequence` is the first entry after the hole. The node keeps the hash of a hole's last entry |
+        | a list that would run into a hole | 410 `compacted`, with the `limit` that fits |
+        | a live tail | ends at the hole, and the reconnection gets 410 `trimmed` |
+        | `since`, if a hole directly precedes the first match | 410 `trimmed`, because entries of the hole may match too |
+        | a read without a start | begins at the oldest message that compaction has kept on the node's disk. If there is none, it begins with the oldest entry of the node's log |
+
+        `firstSequence` of `/cluster` is the oldest entry that compaction has kept. A read that starts earlier gets a 410 that names this entry.
+        But this entry can belong to a stream, and then lies in a hole. So a read that continues there can get a second 410.
+
+        If a kept file is missing or damaged, a read of its entries gets 503. A response that has already begun breaks off.
       parameters:
         - name: from
           in: query
@@ -270,7 +398,9 @@ paths:
           in: query
           description: >-
             In place of from: begin with the first entry whose timestamp is not before this time, as
-            RFC 3339 (2026-11-22T10:00:00Z) or as milliseconds since 1970 UTC
+            RFC 3339 (2026-11-22T10:00:00Z) or as milliseconds since 1970 UTC. Entries with older timestamps can follow the first
+            match if a new master's clock was behind. If all entries are older, the list is empty; wait and a live tail wait
+            for the first match. If the time is so early that the last trimmed entry would match too, the node answers 410
           schema: {type: string}
         - name: last
           in: query
@@ -279,7 +409,10 @@ paths:
         - {name: limit, in: query, schema: {type: integer, format: int64, minimum: 1}}
         - name: concern
           in: query
-          description: The default is majority with from or since, and otherwise local
+          description: >-
+            The default is majority with from or since, and otherwise local. A list that gets majority by default first waits
+            up to 1 s until the entries that the node has are committed, so a secondary shows a message right after its w=all.
+            Only the active master answers a linearizable read, and gives up after 3 s without a quorum
           schema: {type: string, enum: [local, majority, linearizable]}
         - name: wait
           in: query
@@ -312,7 +445,7 @@ paths:
             A list; one record a line (application/x-ndjson); or a live tail (text/event-stream, an
             endless stream of events whose id is the cursor and whose data is a record; an event
             log-truncated says that entries which were sent have been rolled back, its data is the
-            problem of that name, and the stream continues behind its commonCursor)
+            problem of that name, its id is that problem's commonCursor, and the stream continues there)
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Page"}
@@ -395,10 +528,13 @@ paths:
       tags: [log]
       operationId: receipt
       summary: What shows, without any node, that an entry is certified
-      description: >-
-        On the active master, where the nodes have keys. It has all that the entry's hash is made
-        of, and the signatures of enough nodes. `replog verify-receipt` checks it. The receipt for
-        an entry of a stream or of compaction needs the role operate.
+      description: |
+        On the active master, where the nodes have keys.
+        It has all that the entry's hash is made of, and the signatures of enough nodes. `replog verify-receipt` checks it.
+        The receipt for an entry of a stream or of compaction needs the role operate.
+
+        The master collects the signatures when you ask, so any committed entry can get a receipt, whatever its `w` was.
+        It answers 400 if the nodes have no keys. It answers 503 if too many requests wait, or if too few nodes sign within `timeoutMs`.
       parameters:
         - {$ref: "#/components/parameters/Sequence"}
         - name: timeoutMs
@@ -451,6 +587,8 @@ paths:
       tags: [log]
       operationId: hash
       summary: The hash over everything up to an entry
+      description: |
+        A node also keeps the hash of its last trimmed entry.
       parameters:
         - name: sequence
           in: path
@@ -483,9 +621,22 @@ paths:
       tags: [streams]
       operationId: listStreams
       summary: List streams by name, with their sizes and readers, or watch them
-      description: >-
-        A token with a prefix gets only the streams that it reaches. A signed token needs a prefix within its claim
-        replog.list, and gets no readers.
+      description: |
+        A token with a prefix gets only the streams that it reaches.
+        A signed token needs a prefix within its claim replog.list, and gets no readers.
+
+        Each event of a watch has one line of JSON. A watch renews no TTL, and follows these rules:
+
+        - The `id` is opaque. If a known name has another `id`, the stream was deleted and created again.
+        - `synced` says that the first list is complete, and was current after your request had arrived.
+        - Changes may come before `synced`, a state may repeat, and `deleted` may name a stream that the watcher has never seen.
+        - An expired stream counts as deleted, and so does a deleted source that stays only for its forks.
+        - A new connection does not report the deletions that you have missed. At its `synced`, drop the streams that this connection has not named.
+        - The node sends a comment every 10 s, so that proxies keep the connection.
+
+        The response to a watch has no time limit. The node ends it between two events if the token expires, or if the watcher falls too far behind.
+        It also ends the response when it stops, is cut off from the master, or resets its table of streams.
+        A watch gets 400 with `after` or `limit`, and 403 if the token may list nothing under the prefix. It gets 503 if the node cannot make sure that it is current.
       parameters:
         - {name: prefix, in: query, schema: {type: string}}
         - {name: after, in: query, description: The value of next in the last page, schema: {type: string}}
@@ -533,9 +684,18 @@ paths:
       tags: [streams]
       operationId: readStream
       summary: Read a stream, or follow it
-      description: >-
-        On every node. A node that cannot confirm with the master that it is current sends the data
-        that it has, without Stream-Up-To-Date, or else 503. Unknown parameters are ignored.
+      description: |
+        On every node.
+        A node that cannot confirm with the master that it is current sends the data that it has, without Stream-Up-To-Date, or else 503.
+        Unknown parameters are ignored.
+
+        **Browsers.** An `EventSource` misses and repeats nothing when it reconnects, because the `id` of each event is the offset after that event.
+        At the end of a closed stream, the `EventSource` gets 204, which stops it. A 503 would stop it too, so the node sends it an empty response instead, and it tries again.
+        Every response has `Content-Security-Policy: sandbox`, so a `text/html` stream runs no script.
+
+        **Caches.** A deleted stream's name can be used again, so a cache must check each response with the node.
+        For that, `HEAD` and a read at an offset return an `ETag`, and answer a matching `If-None-Match` with 304. Some CDNs omit the check, so turn off a CDN's cache.
+        If the client accepts gzip, the node compresses responses of 4 KiB or more, except for live reads.
       parameters:
         - {$ref: "#/components/parameters/StreamName"}
         - name: offset
@@ -646,9 +806,14 @@ paths:
       tags: [streams]
       operationId: createStream
       summary: Create a stream or a fork
-      description: >-
-        The Content-Type, by default application/octet-stream, becomes that of the stream. Any media type
-        is allowed. A body is the first append. The response echoes the Replog-Max headers.
+      description: |
+        The Content-Type, by default application/octet-stream, becomes that of the stream. Any media type is allowed.
+        A body is the first append. The response echoes the Replog-Max headers.
+
+        A `PUT` of a stream that exists stores nothing. It gets 200 if it has the stream's settings, and otherwise 409. `Stream-Closed` counts as a setting.
+
+        A fork inherits the content type, the expiry, the caps and the floor. A request for other caps gets 400, and a fork before the floor gets 409.
+        It does not inherit the source's producers, and it is open even if the source is closed.
       parameters:
         - {$ref: "#/components/parameters/StreamName"}
         - name: Stream-TTL
@@ -700,16 +865,29 @@ paths:
       tags: [streams]
       operationId: appendToStream
       summary: Append to a stream, or close it
-      description: >-
+      description: |
         The Content-Type must be that of the stream. Only a request that closes the stream may be empty.
         A producer sends all three of its headers. JSON and text in another charset are converted for a stream of UTF-8.
+
+        A header that the request would not apply gets 400, such as a TTL that the stream does not have.
+
+        | stream | stores |
+        |---|---|
+        | `application/json` | UTF-8. The master converts a body by its charset or its byte-order mark, and drops the mark |
+        | text in UTF-8, or without a charset | UTF-8. If a body names another charset, the master converts it, or answers 409 if it cannot |
+        | text in another charset | the bytes as they come. A body that names a different charset gets 409, unless it is ASCII |
+        | any other type | the bytes as they come |
+
+        Text means `text/*`, `*+json` and lines of JSON, such as `application/x-ndjson`.
+        The master also converts a body that begins with the byte-order mark of UTF-16 or UTF-32, except for a stream of `text/*` without a charset.
+        It drops a mark before each line of JSON. The master does not validate text that it need not convert, because a character may be split between two appends.
       parameters:
         - {$ref: "#/components/parameters/StreamName"}
         - *streamClosed
         - &streamIfMatch {name: If-Match, in: header, description: "The offset at which the stream must end, or the ETag of a read up to there; -1 for an empty stream, * for any end", schema: {type: string}}
         - name: Stream-Seq
           in: header
-          description: Must sort after the last Stream-Seq of this stream, byte by byte
+          description: Orders the appends of all writers. It must sort after the last Stream-Seq of this stream, byte by byte, or the master answers 409
           schema: {type: string, minLength: 1, maxLength: 1024}
         - {name: Producer-Id, in: header, schema: {type: string, minLength: 1, maxLength: 200}}
         - {name: Producer-Epoch, in: header, description: A higher epoch fences the lower ones, schema: &producerNumber {type: integer, format: int64, minimum: 0, maximum: 9007199254740991}}
@@ -763,10 +941,13 @@ paths:
       tags: [streams]
       operationId: pollStreams
       summary: Wait for news in up to 100 streams
-      description: >-
+      description: |
         On every node. Answers as soon as a stream has data, is closed or has an error, and omits the others.
-        Store each next, remove closed and failed streams, and ask again. The offset now gives an empty page
-        with the end at once. A node that cannot confirm that it is current sends only data, or else 503.
+        Store each next, remove closed and failed streams, and ask again. The offset now gives an empty page with the end at once.
+        A node that cannot confirm that it is current sends only data, or else 503.
+
+        If nothing happens within `wait`, the response has no pages. After a 503, repeat the request.
+        The node keeps no state, so the next poll may go to any node.
       parameters:
         - name: wait
           in: query
@@ -889,7 +1070,11 @@ paths:
       tags: [streams]
       operationId: storePosition
       summary: Store the position of a reader
-      description: Needs only the role read. A stream has at most 100 readers.
+      description: |
+        Needs only the role read. A stream has at most 100 readers. To reset a reader, store -1.
+
+        Positions are deleted with their stream, and do not keep old appends from being dropped.
+        Whenever somebody stores a position, also the same one again, the master ends the wait of that reader's job, and counts its attempts from 1 again.
       parameters: &positionParameters
         - {name: reader, in: path, required: true, description: At most 200 bytes of UTF-8 without a slash, schema: {type: string}, example: mailer}
         - {$ref: "#/components/parameters/StreamName"}
@@ -950,9 +1135,12 @@ paths:
       tags: [streams]
       operationId: setLifetime
       summary: Change when a stream expires
-      description: >-
-        Needs the role append, and exactly one of Stream-TTL and Stream-Expires-At. A TTL begins anew. A TTL of 0 or a time in the past gets 400.
-        It works on a closed stream too. Forks keep their own lifetimes.
+      description: |
+        Needs the role append, and exactly one of Stream-TTL and Stream-Expires-At. A TTL begins anew.
+        A TTL of 0 or a time in the past gets 400. It works on a closed stream too. Forks keep their own lifetimes.
+
+        The change affects no caps. A later `PUT` of the stream with the old expiry gets 409.
+        After a lost response, look the lifetime up with `HEAD`, because a repetition could undo somebody's later change.
       parameters:
         - {$ref: "#/components/parameters/StreamName"}
         - name: Stream-TTL
@@ -994,11 +1182,26 @@ paths:
       tags: [streams]
       operationId: claimStream
       summary: Lease the next page of any stream under a prefix
-      description: >-
-        Leases one stream that has appends after the reader's position. Finish with PUT /v1/readers/READER/NAME,
-        with from in If-Match and next as the body. Otherwise another claim gets the page after the lease,
-        which POST /v1/leases/READER/NAME can renew or end.
-        Only the active master serves claims, and a standby forwards them. Repeat a claim after 421, 503 and 504.
+      description: |
+        Leases one stream that has appends after the reader's position. Only the active master serves claims, and a standby forwards them.
+        A page has at most 4000 appends and about 1 MiB, but at least one append.
+
+        Finish the page with `PUT /v1/readers/READER/NAME`, with `from` in `If-Match` and `next` as the body. Percent-encode the stream's name there.
+        A position in `POST /v1/writes` finishes it too. `POST /v1/leases/READER/NAME` can renew or end the lease.
+        If the lease runs out first, the attempt has failed, and another claim gets the first append of the page with the next `attempt`.
+
+        | response | cause | the worker |
+        |---|---|---|
+        | claim: 204 | the wait has ended without work | claims again |
+        | claim: 421 | the node is a secondary | claims at a master |
+        | claim: 503, 504 | the master is changing, or has reached a limit. Or all waiting work lies in the archive, which does not answer | claims again after a pause |
+        | claim: a page with the `status` 410 or 500 | the data at the position is damaged or gone, for example because of a cap | sends `fail` with the page's `detail`. After a 410 it may instead store `resumeOffset` as the position |
+        | finish: 412 | the position has moved: another worker or an operator was first, or this request is a repetition | claims again |
+        | finish: 400, 404, 410 | the stream was deleted, or created again | claims again |
+        | finish: 409, 507 | the master has no room for the position: the stream has too many readers, or the memory for streams or a disk is full | sends `fail`, so that an operator sees the cause. The page will return |
+
+        If the worker closes its connection, the master drops a claim that still waits, but ends no lease.
+        The master also drops the claim if the worker closes only its output, as `nc -N` does, unless `wait` is 0.
       parameters:
         - {name: reader, in: path, required: true, schema: {type: string}, example: mailer}
         - &poolPrefix
@@ -1028,7 +1231,9 @@ paths:
           schema: {type: integer, minimum: 1, maximum: 256}
         - name: maxAttempts
           in: query
-          description: The master parks a job that has failed this often, once its append has failed alone. By default it parks none
+          description: >-
+            The master parks a job that has failed this often, once its append has failed alone. By default it parks none.
+            While a node of 0.12.0 takes part, a job whose attempts are used up waits until the upgrade is complete
           schema: {type: integer, minimum: 1, maximum: 1000000}
       responses:
         "200":
@@ -1054,16 +1259,29 @@ paths:
       tags: [streams]
       operationId: changeLease
       summary: Renew or end a lease; retry or skip a stream's next append
-      description: >-
-        renew starts the lease's time again. release frees the stream at once, and counts as no attempt. fail counts an attempt and
-        frees the stream after a pause. After a fail, or a lease that has run out, the stream's pages have one append each,
-        until the position has passed that page.
-        defer frees the stream at a later time, and sets the attempts to 0. park counts an attempt, and keeps the stream from workers.
-        The master answers fail, defer and park once a majority has the attempts and the wait, and a repetition counts once.
-        These five get 409 if the lease has ended. retry ends a wait, and sets the attempts of a parked job to 0. skip stores the position after the next append, or the first
-        offset that remains if that append is gone. These two get 412 if the position is not from. Unless force is true, skip gets 409
-        unless the job is parked, or the next append has failed alone or is gone.
-        Only the active master serves them, and a standby forwards them.
+      description: |
+        Only the active master serves these requests, and a standby forwards them. A worker sends these actions with the page's `lease`:
+
+        | action | the master | send it |
+        |---|---|---|
+        | `renew` | starts the lease's time again | after each third of `leaseMs`, while the job runs |
+        | `release` | frees the stream at once, and counts no attempt | if the worker stops before the job is done |
+        | `fail` | counts an attempt, and frees the stream after a pause | if the job has failed |
+        | `defer` | sets the attempts to 0, and frees the stream at a later time | to put the job off |
+        | `park` | counts an attempt, and keeps the stream from workers until a retry | to give up |
+
+        - **409 means that the lease has ended**: its time has run out, the position has changed, or the stream was deleted. The worker gives the page up.
+        - After 503 or 504 the lease may still run, so the worker tries again.
+        - The master answers `fail`, `defer` and `park` once a majority has the attempts and the wait. A repetition gets 204, and counts once.
+        - After a `fail`, or a lease that has run out, the stream's pages have one append each, until the position has passed that page.
+        - **422 `wait-refused` means that the lease goes on,** so send `fail` with its `detail`. The master refuses a wait beyond the stream's `Stream-Expires-At`, beside a node of 0.12.0, and without room for a position.
+        - The master keeps the first KiB of `error` in memory, until the position changes or the stream is deleted. The error appears in the pool's view, and in no log line or metric.
+        - After a takeover, the new master adopts a lease when the worker next sends one of these actions. It answers 409 instead if the position has changed meanwhile, or if another worker has the stream or has ended a later lease of it.
+
+        An operator sends `retry` or `skip`, which get 412 if the position is not `from`.
+        `retry` ends a wait, and sets the attempts of a parked job to 0.
+        `skip` stores the position after the next append, or the first offset that remains if that append is gone.
+        Without `force`, it gets 409 unless the job is parked, or the next append has failed alone or is gone.
       parameters:
         - {name: reader, in: path, required: true, schema: {type: string}, example: mailer}
         - {$ref: "#/components/parameters/StreamName"}
@@ -1156,7 +1374,11 @@ paths:
       tags: [streams]
       operationId: showPool
       summary: Show a reader's backlog under a prefix, and what is stuck
-      description: Also answers for a pool that has never had a worker. The first request for a pool scans the table of streams.
+      description: |
+        Also answers for a pool that has never had a worker. The first request for a pool scans the table of streams.
+
+        The waiting times are estimates if a stream gets appends while it is behind, or if very many streams are behind.
+        `appends` and `lag` may include appends that a cap on bytes or the log's retention has removed.
       parameters:
         - {name: reader, in: path, required: true, schema: {type: string}, example: mailer}
         - *poolPrefix
@@ -1189,7 +1411,7 @@ paths:
       summary: Make the active master stop reporting a retired pool
       description: >-
         Appends and positions stay. The pool leaves the list, and its gauges become 0, until its next claim. The master
-        keeps this in memory only, and also accepts a pool that it does not know. It answers 409 while the pool has workers.
+        keeps this in memory only, for the last 100 pools, and also accepts a pool that it does not know. It answers 409 while a worker has a lease or waits for one.
       parameters:
         - {name: reader, in: path, required: true, schema: {type: string}, example: mailer}
         - *poolPrefix
@@ -1204,9 +1426,11 @@ paths:
       tags: [operating]
       operationId: trim
       summary: Drop the entries below a sequence, for good
-      description: >-
-        Whole log files, all of whose entries are committed and on the disk of every secondary that
-        is not left behind, and whose keys are no longer remembered.
+      description: |
+        Whole log files, all of whose entries are committed and on the disk of every secondary that is not left behind, and whose keys are no longer remembered.
+
+        `before` may be at most the committed sequence plus one.
+        If compaction needs more than 5 s for the trim, the response has `unfinished`; repeat the request to learn the result.
       requestBody:
         required: true
         content:
@@ -1245,7 +1469,10 @@ paths:
       tags: [operating]
       operationId: erase
       summary: Begin to erase all dead stream data from the disks and the archive
-      description: The erasure is complete once erasedBefore of GET /erase has reached the returned sequence.
+      description: |
+        The erasure is complete once erasedBefore of GET /erase has reached the returned sequence.
+
+        The master answers 409 if compaction is off, if the archive is read-only, or if the cluster has an archive and the body lacks `"giveUpHistory":true`.
       requestBody:
         content:
           application/json:
@@ -1408,6 +1635,8 @@ paths:
       tags: [operating]
       operationId: giveUpFile
       summary: Gives up a kept file that no node and no archive has, so that compaction and new secondaries go on
+      description: |
+        The master answers 409 if a reachable node or the archive has the file, and 503 until it has asked each reachable secondary.
       parameters:
         - {name: name, in: path, required: true, schema: {type: string, pattern: "^[0-9a-fA-F]{64}$"}}
       responses:
@@ -1422,6 +1651,8 @@ paths:
       tags: [cluster]
       operationId: cluster
       summary: The cluster as this node knows it
+      description: |
+        `discovery`, `archive`, `streams`, `compaction` and `evidence` appear if the cluster uses these features.
       responses:
         "200":
           description: The cluster; a secondary leaves out what it cannot know
@@ -1466,6 +1697,8 @@ paths:
       tags: [cluster]
       operationId: clusterEvents
       summary: The cluster's document at once and again at every change
+      description: |
+        A change of `problems`, `links`, `delayMs`, `storage`, `expiringCertificate`, `nearLimits`, `clockOffsetMs`, or a condition's age or measurement causes no event.
       responses:
         "200":
           description: An endless stream of server-sent events
@@ -1499,6 +1732,13 @@ paths:
       tags: [cluster]
       operationId: atRisk
       summary: What would be lost if some nodes failed now and never came back; on a master
+      description: |
+        A standby's copy does not count, because the master does not know what a standby has fsynced.
+        For `readOnly`, the master assumes that a node with a stalled disk cannot help, and that a standby with a full disk cannot take over.
+
+        In a compacted log, the master counts a node that lacks a kept file as a copy of none of the kept entries.
+        An absent secondary counts only for the entries that it has reported to this master.
+        `lost` and `answered` include the deleted entries between the kept ones.
       parameters:
         - name: without
           in: query
@@ -1558,6 +1798,8 @@ paths:
       tags: [cluster]
       operationId: register
       summary: Register a secondary
+      description: |
+        The master answers 409 if another node has the id, if the URL is the master's own, or if the master's `--secondaries` lacks the secondary.
       requestBody:
         required: true
         content:
@@ -2145,7 +2387,10 @@ components:
                 sequence: 9
                 epoch: 1
     DiskFull:
-      description: There is no room; nothing of it is in the log
+      description: >-
+        There is no room; nothing of it is in the log. A write to a stream also gets this if it needs more memory while the
+        memory of all streams is full. It needs more if it adds a stream, a producer or a reader, or has a longer Stream-Seq
+        than the last one. Under a cap on age, some appends need memory too, because the master notes their time
       content:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
@@ -2188,8 +2433,10 @@ components:
     LogTruncated:
       description: >-
         The log does not have the entry at the cursor: it was rolled back, or the log is another
-        cluster's. commonCursor is the last position that is known to be in both logs; without it,
-        the log begins with firstSequence
+        cluster's. commonCursor is the last position that is known to be in both logs. If the node has
+        trimmed that entry, the problem has firstSequence instead. Only a node that has itself rolled the
+        entry back knows the exact position. On any other node, commonCursor is the beginning of the log. To avoid
+        reading everything again, keep your last few cursors, and continue at the newest one that /hash confirms
       content:
         application/problem+json:
           schema: {$ref: "#/components/schemas/Problem"}
@@ -2332,16 +2579,16 @@ components:
       type: object
       required: [node, stored, durable]
       properties:
-        node: {type: string}
+        node: {type: string, description: A secondary that has never answered appears under its URL}
         stored: {type: boolean}
         durable: {type: boolean}
-        ms: {type: number}
+        ms: {type: number, description: The time until the copy counted}
       additionalProperties: false
     Appended:
       type: object
       required: [epoch, w, j, satisfied, committed, copies]
       properties:
-        sequence: {type: integer, format: int64}
+        sequence: {type: integer, format: int64, description: "For a single message, and for a batch of one message"}
         firstSequence: {type: integer, format: int64}
         lastSequence: {type: integer, format: int64}
         epoch: {type: integer, format: int64}
@@ -2415,8 +2662,8 @@ components:
             properties:
               name: {type: string}
               contentType: {type: string}
-              appends: {type: integer, format: int64}
-              bytes: {type: integer, format: int64}
+              appends: {type: integer, format: int64, description: "All appends that the stream has ever had, also those that are gone"}
+              bytes: {type: integer, format: int64, description: The length of all these appends}
               offset: {type: string, description: The end of the stream}
               closed: {type: boolean}
               ttlSeconds: {type: integer, format: int64}
@@ -2452,7 +2699,7 @@ components:
             The position behind the last message, for after; null where the log has no entry before
             next. It names a skipped entry only once retention has taken every earlier message,
             so next may lie further on
-        last: {type: integer, format: int64}
+        last: {type: integer, format: int64, description: The last entry that the node can show with this concern}
         committed: {type: integer, format: int64}
       additionalProperties: false
     Cursor:
@@ -2546,7 +2793,7 @@ components:
             additionalProperties: false
         masters:
           type: array
-          description: Other master-capable nodes that this one has heard of
+          description: The other masters that this one has heard of in the last 10 minutes, except silent ones whose pod is gone
           items:
             type: object
             required: [node, url, status]
@@ -2759,7 +3006,7 @@ components:
         answered:
           type: integer
           format: int64
-          description: How many of them the master has confirmed to a client, with w met
+          description: How many of them a client may believe to be safe. These are the entries whose w was met, and all entries that an earlier master has appended
         readOnly: {type: boolean, description: Whether the other nodes could take no appends}
         missingFiles:
           type: object

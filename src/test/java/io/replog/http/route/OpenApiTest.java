@@ -124,6 +124,21 @@ class OpenApiTest {
             type.getEnum().stream().map(Object::toString).distinct().toList());
     assertThat(new TreeSet<>(type.getEnum().stream().map(Object::toString).toList()))
         .isEqualTo(names);
+    List<String> rows = errorRows();
+    assertThat(names)
+        .map(name -> "`" + name.substring(name.lastIndexOf(':') + 1) + "`")
+        .allSatisfy(name -> assertThat(rows).anyMatch(row -> row.contains(name)));
+  }
+
+  /** Returns the first cell of each row in the table of errors, which {@code /api} shows. */
+  private static List<String> errorRows() {
+    String errors = api.get("/openapi.yml").body().split("<summary>Errors</summary>", 2)[1];
+    return errors
+        .substring(0, errors.indexOf("</details>"))
+        .lines()
+        .filter(line -> line.strip().startsWith("|"))
+        .map(row -> row.split("\\|", 3)[1])
+        .toList();
   }
 
   @Test

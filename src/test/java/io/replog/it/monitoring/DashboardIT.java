@@ -655,6 +655,9 @@ class DashboardIT {
     Page api = chromium.open(cluster.master().url().resolve("/api"), 1280, ColorScheme.LIGHT);
     assertThat(api.locator(".opblock").first()).isVisible();
     assertThat(api.locator("#operations-log-append")).isVisible();
+    api.locator(".info summary").first().click();
+    assertThat(api.locator(".info table").first()).isVisible();
+    assertThat(api.locator(".info table").first()).containsText("unknown-outcome");
     api.locator("#operations-cluster-cluster .opblock-summary-control").click();
     api.locator("#operations-cluster-cluster .try-out__btn").click();
     api.locator("#operations-cluster-cluster .execute").click();

@@ -7,6 +7,7 @@ WORKDIR /build
 COPY pom.xml ./
 RUN mvn -B -ntp -Dmaven.test.skip=true package
 COPY src/main ./src/main
+COPY client/java/src/main/java ./client/java/src/main/java
 RUN mvn -B -ntp -Dmaven.test.skip=true package
 
 FROM eclipse-temurin:${JAVA}-jre-resolute

@@ -693,6 +693,17 @@
             <arg>-J-Xms768m</arg>
           </compilerArgs>
         </configuration>
+        <executions>
+          <execution>
+            <id>default-compile</id>
+            <configuration>
+              <compileSourceRoots>
+                <root>${project.basedir}/src/main/java</root>
+                <root>${project.basedir}/client/java/src/main/java</root>
+              </compileSourceRoots>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
 
       <plugin>
@@ -922,6 +933,7 @@
                 <argument>${project.basedir}/src/build/Format.java</argument>
                 <argument>${format.action}</argument>
                 <argument>${project.basedir}/src</argument>
+                <argument>${project.basedir}/client/java/src</argument>
               </arguments>
             </configuration>
           </execution>
@@ -1159,6 +1171,7 @@
                 <configuration>
                   <compileSourceRoots>
                     <root>${project.basedir}/src/main/java</root>
+                    <root>${project.basedir}/client/java/src/main/java</root>
                   </compileSourceRoots>
                   <outputDirectory>${project.build.directory}/error-prone/main</outputDirectory>
                   <proc>none</proc>

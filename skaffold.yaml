@@ -11,9 +11,11 @@ build:
       docker:
         dockerfile: src/dev/Dockerfile
       sync:
-        # With this rule a change in src/main runs the hook, and builds no image.
+        # With these rules a change of a source runs the hook, and builds no image.
         manual:
           - src: src/main/**
+            dest: /scratch/synced
+          - src: client/java/src/main/java/**
             dest: /scratch/synced
         hooks:
           after:

@@ -40,7 +40,7 @@ has_all_e2e_parts() {
 error_prone() { maven -Pslow "compiler:testCompile@error-prone-$1"; }
 
 # Compiles the artifacts that have a pom of their own, with their tests.
-modules() { maven -q -f client test-compile && maven -q -f testcontainers test-compile; }
+modules() { maven -q -f client/java test-compile && maven -q -f testcontainers test-compile; }
 
 # The README's command.
 check_verify() {
@@ -125,7 +125,7 @@ check_packaging() {
 release_files() (
   PATH=$E2E_HELM4:$PATH
   version=${image#*:} published=registry.example/account/replog
-  maven -q -f client package && src/build/package "$version" $published account/replog &&
+  maven -q -f client/java package && src/build/package "$version" $published account/replog &&
     src/build/try-release "$version" $published
 )
 

@@ -53,7 +53,7 @@ jobs:
           "$CONDA/bin/conda" create -y -q -p "$RUNNER_TEMP/helm4" --override-channels -c conda-forge "$HELM_PACKAGE"
           echo "$RUNNER_TEMP/helm4/bin" >>"$GITHUB_PATH"
       - run: mvn -B -ntp -Plint,sbom -DskipTests package
-      - run: mvn -B -ntp -f client package
+      - run: mvn -B -ntp -f client/java package
       - name: Collect the files of the release, and try them
         env:
           VERSION: ${{ steps.names.outputs.version }}
@@ -85,7 +85,7 @@ jobs:
           java-version: "25"
           server-id: github
       - run: |
-          for module in client testcontainers; do
+          for module in client/java testcontainers; do
             mvn -B -ntp -f "$module" deploy -DaltDeploymentRepository="github::https://maven.pkg.github.com/$GITHUB_REPOSITORY"
           done
         env:

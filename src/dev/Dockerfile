@@ -18,6 +18,7 @@ COPY --from=libraries /build/target/replog.jar ./
 COPY --from=libraries /build/target/dependency compiler
 COPY src/dev/compile /usr/local/bin/
 COPY src/main build/new
+COPY client/java/src/main/java build/new/java
 RUN cd build && compile && chmod -R a+rX .
 COPY src/image/jvm.options ./
 COPY src/image/replog src/dev/pod src/dev/cache-libraries /usr/local/bin/

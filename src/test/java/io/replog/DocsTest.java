@@ -247,7 +247,8 @@ class DocsTest {
    */
   private static String code() throws IOException {
     StringBuilder all = new StringBuilder();
-    for (String root : List.of("src", "helm", "client/python/src", "testcontainers/src")) {
+    for (String root :
+        List.of("src", "helm", "client/java/src", "client/python/src", "testcontainers/src")) {
       try (Stream<Path> files = Files.walk(Path.of(root))) {
         for (Path file :
             files.filter(f -> f.toString().matches(".*\\.(java|js|py|ya?ml|tpl)")).toList()) {

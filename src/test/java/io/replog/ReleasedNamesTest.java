@@ -67,7 +67,7 @@ class ReleasedNamesTest {
                 type ->
                     Files.exists(
                         Path.of(
-                            "src/main/java/io/replog/client",
+                            "client/java/src/main/java/io/replog/client",
                             type.getSourceCodeLocation().getSourceFileName())))
             .forEach(type -> addClass(type.reflect()));
     return names.entrySet().stream()

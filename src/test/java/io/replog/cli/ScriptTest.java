@@ -48,6 +48,7 @@ class ScriptTest {
     Files.createDirectories(directory.resolve("src/image"));
     Files.copy(Path.of("src/image/train"), directory.resolve("src/image/train"));
     Files.createDirectories(directory.resolve("src/main"));
+    Files.createDirectories(directory.resolve("client/java/src/main/java"));
     Files.createFile(directory.resolve("pom.xml"));
     Files.createDirectories(directory.resolve("target"));
     Files.writeString(directory.resolve("target/replog.jar"), "jar");
@@ -334,6 +335,18 @@ class ScriptTest {
     Files.delete(directory.resolve("target/replog.jar"));
     assertThat(output(script(jre, "status"), 1))
         .contains("needs JDK 99 or newer: " + jre + " is a JRE, which cannot build the jar");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"src/main/New.java", "client/java/src/main/java/New.java", "pom.xml"})
+  void aSourceThatIsNewerThanTheJarCausesABuild(String source) throws Exception {
+    Path jdk = install();
+    program("mvn", "#!/bin/sh\necho 'Maven runs'\n");
+    assertThat(output(script(jdk, "status"), 0)).doesNotContain("Maven runs");
+
+    Path edited = Files.writeString(directory.resolve(source), "edited");
+    assertThat(edited.toFile().setLastModified(System.currentTimeMillis() + 60_000)).isTrue();
+    assertThat(output(script(jdk, "status"), 0)).contains("Maven runs");
   }
 
   @Test

@@ -21,15 +21,14 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Compiles the client as {@code client/pom.xml} does, for Java 25 and with its few dependencies,
- * and runs the example of its page.
+ * Compiles the client as {@code client/java/pom.xml} does, for Java 25 and with its few
+ * dependencies, and runs the example of its page.
  */
 @Tag("slow")
 class ClientExampleTest {
   private static final Path PAGE = Path.of("docs/use/java.md");
   private static final Pattern EXAMPLE = Pattern.compile("(?s)```java\n(.*?)```");
 
-  private static final Pattern INCLUDE = Pattern.compile("<include>(.*?)/\\*\\*</include>");
   private static final Pattern DEPENDENCY =
       Pattern.compile(
           "<artifactId>(.*?)</artifactId>\\s*<version>(.*?)</version>\\s*</dependency>");
@@ -39,7 +38,7 @@ class ClientExampleTest {
     List<String> libraries =
         List.of(System.getProperty("java.class.path").split(File.pathSeparator));
     return DEPENDENCY
-        .matcher(Files.readString(Path.of("client/pom.xml")))
+        .matcher(Files.readString(Path.of("client/java/pom.xml")))
         .results()
         .map(found -> "/" + found.group(1) + "-" + found.group(2) + ".jar")
         .map(jar -> libraries.stream().filter(path -> path.endsWith(jar)).findFirst().orElse(jar))
@@ -65,22 +64,18 @@ class ClientExampleTest {
   @Test
   void theExampleRunsOnTheClassPathAndOnTheModulePath(@TempDir Path directory) throws Exception {
     Path client = directory.resolve("client");
-    List<String> arguments =
-        new ArrayList<>(
-            List.of("-d", "" + client, "-p", dependencies(), "client/module/module-info.java"));
-    String pom = Files.readString(Path.of("client/pom.xml"));
-    for (String included :
-        INCLUDE.matcher(pom).results().map(one -> one.group(1)).distinct().toList()) {
-      try (Stream<Path> sources = Files.list(Path.of("src/main/java", included))) {
-        sources.map(Path::toString).forEach(arguments::add);
-      }
+    List<String> arguments = new ArrayList<>(List.of("-d", "" + client, "-p", dependencies()));
+    try (Stream<Path> files = Files.walk(Path.of("client/java/src/main"))) {
+      files.map(Path::toString).filter(name -> name.endsWith(".java")).forEach(arguments::add);
     }
     compile(arguments);
     ModuleDescriptor module =
         ModuleFinder.of(client).find("replog.client").orElseThrow().descriptor();
-    assertThat(module.exports())
-        .map(ModuleDescriptor.Exports::source)
-        .hasSameElementsAs(module.packages());
+    List<String> exported =
+        module.exports().stream().map(ModuleDescriptor.Exports::source).toList();
+    assertThat(module.packages())
+        .filteredOn(name -> !exported.contains(name))
+        .containsExactly("io.replog.text");
 
     String libraries = client + File.pathSeparator + dependencies();
     Path app = directory.resolve("app");

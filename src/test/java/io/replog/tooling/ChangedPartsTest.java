@@ -27,6 +27,8 @@ class ChangedPartsTest {
         + " compaction retention storage seeds swarm mutations upgrades",
     "helm/replog/values.yaml, chart chart-values k8s-basic k8s-production k8s-pods k8s-machines"
         + " k8s-disks k8s-recovery k8s-commands k8s-commands-production k8s-platforms k8s-scaling",
+    "client/java/src/main/java/io/replog/client/New.java, clients streams commands manual",
+    "client/java/src/main/java/io/replog/tls/New.java, security membership",
     "docs/use/streams.md, manual streams",
     "docs/operate/kubernetes.md, manual streams k8s-platforms",
     "src/main/resources/pages/nodes.js, monitoring http",

@@ -67,7 +67,8 @@ public class TidyTest {
   /** The message of an I/O error depends on the locale. */
   @Test
   void noErrorIsDetectedByItsMessage() throws IOException {
-    assertThat(files(file -> isSource(file) && file.startsWith("src/main")))
+    Predicate<Path> isProduct = file -> file.startsWith("src/main") || file.startsWith("client");
+    assertThat(files(isProduct.and(TidyTest::isSource)))
         .allSatisfy(file -> assertThat(found(COMPARED_MESSAGE, text(file))).isEmpty());
   }
 

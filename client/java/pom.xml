@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The Java client alone: mvn -f client package. Its sources are a package of the node's program. -->
+<!-- The Java client alone: mvn -f client/java package. The node's program compiles src/main/java too. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0"
          xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"
          xsi:schemaLocation="http://maven.apache.org/POM/4.0.0 http://maven.apache.org/xsd/maven-4.0.0.xsd">
@@ -37,7 +37,6 @@
   </dependencies>
 
   <build>
-    <sourceDirectory>../src/main/java</sourceDirectory>
     <plugins>
       <plugin>
         <artifactId>maven-enforcer-plugin</artifactId>
@@ -63,21 +62,13 @@
       <plugin>
         <artifactId>maven-compiler-plugin</artifactId>
         <version>3.16.0</version>
-        <configuration>
-          <includes>
-            <include>module-info.java</include>
-            <include>io/replog/client/**</include>
-            <include>io/replog/json/**</include>
-            <include>io/replog/text/ProducerIds.java</include>
-            <include>io/replog/tls/**</include>
-          </includes>
-        </configuration>
         <executions>
           <execution>
             <id>default-compile</id>
             <configuration>
               <compileSourceRoots>
-                <root>${project.basedir}/module</root>
+                <!-- module-info.java has a root of its own, because the node's program is not a module -->
+                <root>${project.basedir}/src/main/module</root>
                 <root>${project.build.sourceDirectory}</root>
               </compileSourceRoots>
             </configuration>
@@ -87,14 +78,6 @@
       <plugin>
         <artifactId>maven-source-plugin</artifactId>
         <version>3.5.0</version>
-        <configuration>
-          <includes>
-            <include>io/replog/client/**</include>
-            <include>io/replog/json/**</include>
-            <include>io/replog/text/ProducerIds.java</include>
-            <include>io/replog/tls/**</include>
-          </includes>
-        </configuration>
         <executions>
           <execution>
             <goals>

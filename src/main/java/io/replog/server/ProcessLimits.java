@@ -33,7 +33,8 @@ final class ProcessLimits {
     if (!fitting.equals(wanted)) {
       LOG.warn(
           "too few open files allowed: the limit is {} (ulimit -n), so this node accepts {}"
-              + " connections instead of the {} of replog.limits.connections",
+              + " connections instead of the {} of replog.limits.connections. Raise that ulimit,"
+              + " and restart the node",
           openFiles,
           fitting.connections(),
           wanted.connections());
@@ -77,13 +78,14 @@ final class ProcessLimits {
   static Optional<String> lackOfMemory(long heapMib, long totalMib) {
     if (heapMib < MIN_HEAP_MIB) {
       return Optional.of(
-          "too little memory: the heap has %d MiB, and large appends can end a node with less than 64 (-Xmx)"
+          "too little memory: the heap has %d MiB, and large appends can end a node with less than 64 (-Xmx). Raise REPLOG_HEAP, or the pod's memory limit"
               .formatted(heapMib));
     }
     return heapMib + OTHER_MIB > totalMib
         ? Optional.of(
             ("too little memory: this machine or container has %d MiB, and the node can use the"
-                    + " heap of %d MiB (-Xmx) and %d MiB more; the system can then kill the node")
+                    + " heap of %d MiB (-Xmx) and %d MiB more; the system can then kill the node."
+                    + " Raise the container's memory limit, or lower REPLOG_HEAP")
                 .formatted(totalMib, heapMib, OTHER_MIB))
         : Optional.empty();
   }

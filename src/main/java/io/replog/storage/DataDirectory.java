@@ -221,7 +221,8 @@ public final class DataDirectory implements Closeable {
       throw new DamagedFileException(
           disk.describe(LogFiles.STATE),
           disk.describe(LogFiles.STATE)
-              + " is missing although there is a log; the node must be reformatted");
+              + " is missing although there is a log; the node must be reformatted. Its votes are"
+              + " lost, so treat the disk as lost (docs/operate/recovery.md#a-disk-was-lost)");
     }
     if (node == null) {
       throw new DamagedFileException(

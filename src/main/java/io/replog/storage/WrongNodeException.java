@@ -7,7 +7,7 @@ public final class WrongNodeException extends StorageException {
   WrongNodeException(String directory, String found, String wanted) {
     super(
         directory,
-        "%s is the data of node %s; it cannot be opened as node %s"
+        "%s is the data of node %s; it cannot be opened as node %s. Correct --id or --data"
             .formatted(directory, found, wanted),
         null);
   }

@@ -127,7 +127,9 @@ final class StatusTable {
     if (clockOffset != null) {
       out.printf(
           "New entries get timestamps %d s %s the master's clock. The master corrects that once"
-              + " enough secondaries are healthy for a takeover, and no append is stuck.%n",
+              + " enough secondaries are healthy for a takeover, and no append is stuck. If this"
+              + " lasts for a minute, bring the missing or sick nodes back, or restart the"
+              + " master.%n",
           Math.abs(clockOffset) / 1000, clockOffset > 0 ? "behind" : "ahead of");
     }
     // these problems name lost disks instead of the reason, which asks for nodes that already run

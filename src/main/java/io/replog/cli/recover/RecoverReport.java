@@ -45,8 +45,8 @@ record RecoverReport(
     Set<URI> named,
     boolean evenIfBehind) {
   static final String ADVICE_FOR_FILES =
-      "; name a running node that has the files with --url, copy them from another data directory,"
-          + " recover another node, or use --even-if-behind";
+      "; name a running node that has the files with --url, copy them from another data directory"
+          + " (all of kept/ except kept/current), recover another node, or use --even-if-behind";
 
   /** Returns the reasons to refuse the recovery; empty if it is allowed. */
   List<String> refusals() {
@@ -68,9 +68,7 @@ record RecoverReport(
                         ? other.url()
                         : TerminalWriter.escapeLineFeeds(other.node()) + " at " + other.url(),
                     other.finding(),
-                    other.verdict() == Verdict.LEADS
-                        ? "; the cluster needs no recovery"
-                        : "; recover the node with the newest log, or use --even-if-behind"));
+                    advice(other.verdict())));
       }
     }
     if (archive != null && archive.verdict() != Verdict.NOT_BETTER && !evenIfBehind) {
@@ -80,7 +78,8 @@ record RecoverReport(
                   archive.finding(),
                   archive.verdict() == Verdict.MAYBE_BETTER
                       ? "use 'replog restore' instead"
-                      : "name it with --archive URL"));
+                      : "name it with --archive URL and check its credentials, leave it out with"
+                          + " --archive none"));
     }
     if (!kept.losses().isEmpty() && !evenIfBehind) {
       refusals.add(
@@ -92,6 +91,18 @@ record RecoverReport(
               + " log; recover a node that had caught up, or use --even-if-behind");
     }
     return refusals;
+  }
+
+  private static String advice(Verdict verdict) {
+    return switch (verdict) {
+      case LEADS ->
+          "; the cluster needs no recovery. Replace each lost disk instead"
+              + " (docs/operate/recovery.md#a-disk-was-lost)";
+      case UNKNOWN, FOREIGN ->
+          "; start that node, correct the URL or the token, or use --even-if-behind";
+      case MAYBE_BETTER, NOT_BETTER ->
+          "; recover the node with the newest log, or use --even-if-behind";
+    };
   }
 
   /**

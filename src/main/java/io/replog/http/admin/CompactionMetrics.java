@@ -34,7 +34,7 @@ final class CompactionMetrics {
     this.registry = registry;
     gauge(
         Meters.COMPACTION_STATE,
-        "1 starting, 2 on, 3 paused",
+        "On the active master: 0 never on, 1 starting, 2 on, 3 paused",
         () ->
             progress()
                 .map(
@@ -76,15 +76,15 @@ final class CompactionMetrics {
         () -> status().map(CompactionApi.Status::backfill).map(CompactionApi.Backfill::bytes));
     gauge(
         Meters.ERASURE_REQUESTED,
-        "Sequence of the newest erasure's seal",
+        "Sequence of the newest erasure",
         () -> progress().map(led -> led.erasure().sequence()));
     gauge(
         Meters.ERASURE_COMPLETED,
-        "Sequence of the last complete erasure's seal",
+        "Sequence of the last complete erasure",
         () -> progress().map(led -> led.erasure().erasedBefore()));
     gauge(
         Meters.ERASURE_PENDING_AGE,
-        "Seconds for which an erasure has been running without one ending",
+        "Seconds for which an erasure has been running without one ending; 0 if none runs",
         () -> progress().map(led -> secondsSince(led.erasure().pendingSinceMillis())));
     gauge(
         Meters.ERASURE_COMPLETED_AGE,

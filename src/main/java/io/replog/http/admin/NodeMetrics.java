@@ -84,29 +84,38 @@ final class NodeMetrics {
         n -> toNumber(takesEntries(n.cluster().readOnlyReason())));
     gauge(
         Meters.NETWORK_BUFFERS,
-        "Memory outside the heap for network buffers; the metrics of the JVM do not count it",
+        "Memory outside the heap for network buffers; the metrics of the JVM do not count it. Its"
+            + " limit is the size of the heap",
         _ ->
             ((ByteBufAllocatorMetricProvider) ByteBufAllocator.DEFAULT)
                 .metric()
                 .usedDirectMemory());
     gauge(
         Meters.DISCOVERY_DOWN,
-        "1 while this master cannot read its secondaries from the Kubernetes API",
+        "1 while this master cannot read its secondaries from the Kubernetes API, or cannot watch"
+            + " their addresses",
         n -> {
           ClusterView.Discovery seen = n.cluster().discovery();
           return toNumber(seen != null && seen.status() == ClusterView.Reachable.DOWN);
         });
-    gauge(Meters.READY, "1 while this node is ready for requests", n -> toNumber(n.isReady()));
+    gauge(
+        Meters.READY,
+        "1 while this node is ready for requests. On Kubernetes, a master's readiness probe can"
+            + " differ",
+        n -> toNumber(n.isReady()));
     gauge(
         Meters.COPIES,
         "Copies in the configuration: the master and all seats",
         n -> ofQuorum(n, Quorum::copies));
     gauge(
         Meters.COPIES_MAJORITY, "Copies that form a majority", n -> ofQuorum(n, Quorum::majority));
-    gauge(Meters.COPIES_AVAILABLE, "Copies that respond", n -> ofQuorum(n, Quorum::available));
+    gauge(
+        Meters.COPIES_AVAILABLE,
+        "Copies that can count for an append now, which a copy on a stalled disk cannot",
+        n -> ofQuorum(n, Quorum::available));
     gauge(
         Meters.STANDBY_LAG,
-        "Committed entries that the slowest other standby lacks",
+        "Committed entries that the slowest other standby lacks; 0 if none reports its lag",
         n ->
             n.cluster().masters().stream()
                 .mapToLong(master -> Objects.requireNonNullElse(master.lag(), 0L))
@@ -129,10 +138,14 @@ final class NodeMetrics {
         "Appends that wait for their write concern",
         n -> n.stats().appendsWaiting());
     counter(
-        Meters.TAKEOVERS, "Times that this node became the active master", NodeStats::takeovers);
+        Meters.TAKEOVERS,
+        "Times that this process began an epoch as the active master, also to correct its clock",
+        NodeStats::takeovers);
     counter(Meters.ROLLED_BACK, "Entries truncated from the log", NodeStats::rolledBack);
     counter(
-        Meters.BAD_SIGNATURES, "Statements with an invalid signature", NodeStats::badSignatures);
+        Meters.BAD_SIGNATURES,
+        "Signed statements that are forged, or come from a node with another ring of keys",
+        NodeStats::badSignatures);
     FunctionTimer.builder(
             Meters.LOG_SYNC,
             node,
@@ -146,7 +159,10 @@ final class NodeMetrics {
         "Bytes of closed log files that the scrubber has read",
         Statistics::bytes);
     scrubCounter(Meters.DAMAGE_FOUND, "Log files found damaged", Statistics::damaged);
-    scrubCounter(Meters.DAMAGE_REPAIRED, "Log files repaired", Statistics::repaired);
+    scrubCounter(
+        Meters.DAMAGE_REPAIRED,
+        "Log files repaired. A repair during the start counts once",
+        Statistics::repaired);
     gauge(
         Meters.SCRUB_LAST_ROUND,
         "End of the last complete scrub, in seconds since 1970; 0 before the first",
@@ -157,7 +173,8 @@ final class NodeMetrics {
         n -> ofArchive(n, archive -> archive.status().archivedSequence()));
     gauge(
         Meters.ARCHIVE_LAG,
-        "Seconds that the oldest committed entry outside the archive has waited",
+        "Seconds that the oldest committed entry outside the archive has waited, on the active"
+            + " master",
         n -> ofArchive(n, archive -> archive.status().lagMs()) / 1e3);
     gauge(
         Meters.ARCHIVE_MISSING,
@@ -174,7 +191,7 @@ final class NodeMetrics {
         "1 while the archive has an error or a gap, or this master or standby lacks its URL",
         n -> toNumber(hasArchiveError(n)));
     FunctionCounter.builder(Meters.ARCHIVE_FAILURES, node, n -> ofArchive(n, Archive::failures))
-        .description("Failed attempts to write the archive")
+        .description("Failed attempts to write the archive, on the active master")
         .register(registry);
     statusGauge =
         MultiGauge.builder(Meters.SECONDARY_STATUS)

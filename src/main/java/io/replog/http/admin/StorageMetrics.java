@@ -35,7 +35,9 @@ final class StorageMetrics {
         .register(registry);
     gauge(
             Meters.DISK_EVICTION,
-            "Free space below which Kubernetes may evict this master; 0 without an emptyDir",
+            "Free space below which Kubernetes may evict this master: 15 % of the file system of"
+                + " its emptyDir, and 0 without one. If the pod's limit for ephemeral-storage is"
+                + " nearer, this and replog_disk_free_bytes refer to that limit",
             Usage::evictionBytes)
         .register(registry);
     for (Reason reason : Reason.values()) {

@@ -51,7 +51,8 @@ final class StreamMetrics implements StreamApi.Listener {
         api -> api.stats().memoryLimitBytes());
     gauge(
         Meters.STREAMS_APPLIED,
-        "Last sequence that the table of streams reflects",
+        "Last sequence that the table of streams reflects. It lags while the node reads its log"
+            + " after a start",
         StreamApi::appliedSequence);
     register(pages.cache());
     diskGauge(Meters.STREAMS_DISK_FREE, "Free space on this node's disk", Disk::freeBytes);
@@ -69,7 +70,8 @@ final class StreamMetrics implements StreamApi.Listener {
             .register(registry);
     bytes =
         Counter.builder(Meters.STREAM_BYTES)
-            .description("Bytes in the bodies of these appends")
+            .description(
+                "Bytes of the appends to streams that this node has committed as the active master")
             .register(registry);
     holdGauge =
         MultiGauge.builder(Meters.STREAM_HOLD)
@@ -107,7 +109,9 @@ final class StreamMetrics implements StreamApi.Listener {
   private void register(ReadCache cache) {
     gauge(Meters.STREAMS_CACHE, "Size of the cache of stream data", _ -> cache.stats().bytes());
     gauge(
-        Meters.STREAMS_CACHE_LIMIT, "Largest size of that cache", _ -> cache.stats().limitBytes());
+        Meters.STREAMS_CACHE_LIMIT,
+        "Limit of the cache of stream data",
+        _ -> cache.stats().limitBytes());
     FunctionCounter.builder(Meters.STREAMS_CACHE_HITS, cache, of -> of.stats().hits())
         .description("Pages of streams that came from the cache")
         .register(registry);

@@ -65,7 +65,8 @@ public final class LastCopy {
       throw new StorageException(
           directory,
           "the old log stays, because it may have entries of a lost kept file and cannot be saved: "
-              + e.getMessage(),
+              + e.getMessage()
+              + ". Enlarge this disk, or bring the kept file back",
           e);
     }
   }

@@ -100,7 +100,9 @@ public final class ClockCorrection {
     long millis =
         Math.clamp(2 * rest.toMillis(), FIRST_RETRY.toMillis(), BETWEEN_EPOCHS.toMillis());
     LOG.warn(
-        "cannot begin a new epoch for the wall clock node={} why={} retryInMs={}",
+        "cannot begin a new epoch for the wall clock node={} why={} retryInMs={}; if an append"
+            + " waits, look for a slow secondary. Otherwise look for a sick node or a low disk in"
+            + " 'replog status'",
         context.config().id(),
         why,
         millis);

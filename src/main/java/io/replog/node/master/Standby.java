@@ -314,7 +314,10 @@ public final class Standby extends NonLeadingPhase {
         ? null
         : laterEraSession.node()
             + " obeys a master with a forced configuration that this node does not know; this node"
-            + " cannot take over before a synced secondary reports that configuration";
+            + " cannot take over before a synced secondary reports that configuration. After"
+            + " 'replog recover', start a secondary that has joined the recovered cluster, or"
+            + " replace this node's disk. If nobody has run that command, a foreign master has"
+            + " reached that secondary, so replace the secondary's disk";
   }
 
   private static long eraOf(Membership membership, long logEpoch) {

@@ -132,7 +132,9 @@ public final class SecondaryRegistry {
       if (ignoredDuplicates.add(session.url() + " " + storeOf(session))) {
         LOG.warn(
             "two secondaries have the same node id: ignoring the second nodeId={} at={} store={}"
-                + " andAt={} andStore={}; give one of them another --id",
+                + " andAt={} andStore={}; give one of them another --id and a data directory of its"
+                + " own. If you have only moved the node, the master accepts its new URL once the"
+                + " old one is silent",
             id,
             other.get().url(),
             storeOf(other.get()),

@@ -559,7 +559,9 @@ public final class SecondaryRole {
       localLog.saveState(state -> state.withMembership(configure.membership()));
       if (readiness.isRemoved() && !wasRemoved) {
         LOG.warn(
-            "the master removes this node from the configuration node={}; it is not ready any more",
+            "the master removes this node from the configuration node={}; it is not ready any more."
+                + " Stop this node if you have taken it out. Otherwise check the masters'"
+                + " --secondaries",
             config.id());
       }
     }

@@ -12,7 +12,7 @@ package io.replog.storage.disk;
 public final class DirectoryLockLostException extends RuntimeException {
   public DirectoryLockLostException(String lockFile, String what) {
     super(
-        "the lock file %s %s, so another process may use the data directory; start this node again once the directory is restored"
+        "the lock file %s %s, so another process may use the data directory; start this node again once the directory is restored, and exclude the directory from programs that delete old files"
             .formatted(lockFile, what));
   }
 }

@@ -139,7 +139,9 @@ public final class MarkFile {
     if (newest == null && unreadable != null) {
       throw new DamagedFileException(
           unreadable,
-          "Delete this file. The node then keeps its log, but counts as a lost disk"
+          "Delete this file, and the node keeps its log. But if 'replog verify' also names a"
+              + " segment, move the whole directory away. In both cases, the node counts as a lost"
+              + " disk"
               + " (docs/operate/recovery.md#a-disk-was-lost)");
     }
     return new Slots(newest, unreadable);

@@ -296,7 +296,7 @@ class RecoverCommandTest {
     other.answers(401, "application/problem+json", "{\"title\":\"No token\",\"status\":401}");
 
     assertThat(recover("--accept-data-loss", "--url", other.url().toString())).isEqualTo(1);
-    assertThat(err.toString()).contains("rejected the request: No token");
+    assertThat(err.toString()).contains("rejected the request: No token", "correct the URL");
   }
 
   @Test

@@ -274,6 +274,10 @@ class PrometheusTest {
             });
     String operations = Files.readString(Path.of("docs/operate/monitoring.md"), UTF_8);
     assertThat(shown).allSatisfy(name -> assertThat(operations).contains("`" + name + "`"));
+    String scraped = scrape();
+    assertThat(shown)
+        .allSatisfy(
+            name -> assertThat(scraped).containsPattern("# HELP " + name + "(_count)? +\\S"));
     long declared =
         Arrays.stream(Meters.class.getFields())
             .filter(field -> Modifier.isStatic(field.getModifiers()))

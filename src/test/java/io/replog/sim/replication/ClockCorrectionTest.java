@@ -196,8 +196,9 @@ class ClockCorrectionTest {
     assertThat(logged.list)
         .map(ILoggingEvent::getFormattedMessage)
         .containsExactly(
-            "cannot begin a new epoch for the wall clock node=master-0"
-                + " why=an append still waits retryInMs=5000");
+            "cannot begin a new epoch for the wall clock node=master-0 why=an append still waits"
+                + " retryInMs=5000; if an append waits, look for a slow secondary. Otherwise look"
+                + " for a sick node or a low disk in 'replog status'");
   }
 
   private static StreamRequest.Create creation(Long ttlSeconds) {

@@ -9,6 +9,7 @@ import { Outbox } from "./outbox.js";
 const byId = (/** @type {string} */ id) => /** @type {HTMLElement} */ (document.getElementById(id));
 const report = (/** @type {Error} */ error) => void (byId("error").textContent = error.message);
 const element = (/** @type {string} */ tag, textContent = "") => Object.assign(document.createElement(tag), { textContent });
+const scrollToEnd = () => byId("lines").scrollTo(0, byId("lines").scrollHeight);
 
 /** @type {Map<string, {title: string, heading: string, button: HTMLElement, lines: HTMLElement}>} */
 const rooms = new Map();
@@ -24,7 +25,7 @@ let [user, connection] = ["", "connecting"];
 async function backend(path, fields = {}) {
   const response = await fetch(path, { method: "POST", body: new URLSearchParams({ ...fields, session: sessionStorage.session }) });
   if (response.status === 400 && path === "/token") throw new LoggedOutError(await response.text());
-  if (!response.ok) throw new Error(await response.text());
+  if (!response.ok) throw Object.assign(new Error(await response.text()), { isRefusal: response.status === 400 });
   return response.json();
 }
 
@@ -79,10 +80,20 @@ function choose(chosen) {
   for (const [room, { heading, button, lines }] of rooms) {
     button.ariaCurrent = String(room === chosen);
     if (room !== chosen) continue;
-    button.classList.remove("unread");
     byId("heading").textContent = heading;
-    if (!lines.isConnected) byId("lines").replaceChildren(lines);
-    byId("lines").scrollTop = byId("lines").scrollHeight;
+    if (lines.isConnected) continue;
+    byId("lines").replaceChildren(lines);
+    scrollToEnd();
+  }
+  showUnread();
+}
+
+/** The tab stores how many messages of each room it has shown, because a reload reads all of them again. */
+function showUnread() {
+  for (const [room, { button, lines }] of rooms) {
+    const hasNews = lines.childElementCount > Number(sessionStorage[room] ?? 0);
+    if (hasNews && room === current) sessionStorage[room] = lines.childElementCount;
+    button.classList.toggle("unread", hasNews && room !== current);
   }
 }
 
@@ -95,8 +106,7 @@ function show(room, messages) {
     rooms.get(room)?.lines.appendChild(element("p")).append(element("bdi", author), text);
     outbox.remove(id);
   }
-  if (room === current) choose(room);
-  else rooms.get(room)?.button.classList.add("unread");
+  showUnread();
 }
 
 /** @param {string} text */
@@ -138,11 +148,17 @@ function onSubmit(id, send) {
     const fields = Object.fromEntries(new FormData(form));
     form.reset();
     byId("error").textContent = "";
-    send(fields).catch(report);
+    send(fields).catch((error) => {
+      for (const input of form.querySelectorAll("input")) input.value ||= String(fields[input.name]);
+      report(error);
+    });
   };
 }
 
-onSubmit("say", async ({ text }) => outbox.add(current, String(text)));
+onSubmit("say", async ({ text }) => {
+  outbox.add(current, String(text));
+  scrollToEnd();
+});
 onSubmit("open", async (fields) => choose((await backend("/rooms", fields)).room));
 onSubmit("login", async (fields) => {
   const { session } = await backend("/login", fields);

@@ -2,7 +2,7 @@
 // The user's messages that no room shows yet. They survive a reload, and leave one after the other, so that they keep their order.
 
 /** @typedef {{id: string, room: string, text: string}} Draft */
-/** @typedef {{draft: Draft, isStored?: boolean, failure?: string}} Entry */
+/** @typedef {{draft: Draft, isStored?: boolean, isRefused?: boolean, failure?: string}} Entry */
 
 export class Outbox {
   /** @type {Entry[]} */
@@ -10,7 +10,7 @@ export class Outbox {
   #isSending = false;
 
   /**
-   * @param {(draft: Draft) => Promise<unknown>} store must recognize a repeated id
+   * @param {(draft: Draft) => Promise<unknown>} store must recognize a repeated id. Its error has `isRefusal` if the backend has refused the message
    * @param {() => void} onChange
    */
   constructor(store, onChange) {
@@ -36,22 +36,23 @@ export class Outbox {
 
   /** @param {Entry} entry */
   retry(entry) {
-    entry.failure = undefined;
+    entry.failure = entry.isRefused = undefined;
     this.resume();
   }
 
-  /** Sends the next message. One that has failed holds up the later ones, until the user repeats or discards it. */
+  /** Sends the next message. One that has failed holds up the later ones until the user repeats or discards it, unless the backend has refused it. */
   async resume() {
     sessionStorage.outbox = JSON.stringify(this.entries.map(({ draft }) => draft));
     this.onChange();
-    const next = this.entries.find(({ isStored }) => !isStored);
+    const next = this.entries.find(({ isStored, isRefused }) => !isStored && !isRefused);
     if (this.#isSending || !next || next.failure !== undefined) return;
     this.#isSending = true;
     try {
       await this.store(next.draft);
       next.isStored = true;
     } catch (error) {
-      next.failure = /** @type {Error} */ (error).message;
+      const { message, isRefusal } = /** @type {Error & {isRefusal?: boolean}} */ (error);
+      [next.failure, next.isRefused] = [message, isRefusal];
     }
     this.#isSending = false;
     this.resume();

@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import com.microsoft.playwright.Browser;
 import com.microsoft.playwright.BrowserContext;
 import com.microsoft.playwright.BrowserType;
+import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Playwright;
 import com.microsoft.playwright.options.ColorScheme;
@@ -106,6 +107,16 @@ public final class Chromium implements AutoCloseable {
     List<String> all = List.copyOf(newErrors);
     newErrors.clear();
     return all;
+  }
+
+  /** Waits for the element, and returns whether the user sees a part of it without scrolling. */
+  public static boolean isInView(Locator element) {
+    return (Boolean)
+        element.evaluate(
+            """
+            (element) => new Promise((resolve) => new IntersectionObserver(
+              ([entry]) => resolve(entry.isIntersecting)).observe(element))
+            """);
   }
 
   /** Fails if axe finds an accessibility problem in the page's current state. */

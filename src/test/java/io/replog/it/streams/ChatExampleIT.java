@@ -173,6 +173,83 @@ public class ChatExampleIT {
     }
   }
 
+  @Test
+  void thePageKeepsTheReadersPlaceAndInputAndKnowsWhatIsRead() throws IOException {
+    assumeTrue(
+        Files.exists(PrintedPrograms.LIBRARIES), "src/build/outside-clients has not found Node.js");
+    try (Chromium browser = Chromium.start()) {
+      int port = Ports.free(5);
+      start(port);
+      Page ada = signIn(browser.open(TestNode.url(port), 800, ColorScheme.LIGHT), "ada");
+      Page bob = signIn(browser.open(TestNode.url(port), 360, ColorScheme.DARK), "bob");
+      assertAMistypedGuestKeepsTheForm(bob);
+      assertARefusedMessageBlocksNoOther(bob);
+      assertOnlyAReaderAtTheEndFollowsTheNews(ada, bob);
+      assertAReloadMarksOnlyUnreadRooms(ada, bob);
+    }
+  }
+
+  private static void assertAMistypedGuestKeepsTheForm(Page bob) {
+    bob.fill("[name=title]", "Shared");
+    bob.fill("[name=guests]", "adda");
+    bob.press("[name=guests]", "Enter");
+    bob.waitForSelector("#error:text('Nobody has signed in as adda')");
+    assertThat(bob.inputValue("[name=title]")).isEqualTo("Shared");
+    assertThat(bob.inputValue("[name=guests]")).isEqualTo("adda");
+    bob.fill("[name=guests]", "ada");
+    bob.press("[name=guests]", "Enter");
+    bob.waitForSelector("#heading:text('Shared ')");
+    assertThat(bob.inputValue("[name=title]")).isEmpty();
+  }
+
+  private static void assertARefusedMessageBlocksNoOther(Page bob) {
+    type(bob, "   ");
+    assertThat(bob.locator("#waiting li").count()).isZero();
+    bob.locator("[name=text]").evaluate("(input) => input.removeAttribute('pattern')");
+    type(bob, "   ");
+    type(bob, "first");
+    assertShown(bob, 1, "bobfirst");
+    assertThat(bob.textContent("#waiting li")).contains("The text must have 1 to 2000 characters");
+    bob.click("text='Discard'");
+  }
+
+  private static void assertOnlyAReaderAtTheEndFollowsTheNews(Page ada, Page bob) {
+    assertShown(ada, 1, "bobfirst");
+    String tall = "word ".repeat(390);
+    List.of(tall, tall, tall, "followed").forEach(text -> type(bob, text));
+    assertThat(isInView(ada, "followed")).isTrue();
+    assertThat(isInView(ada, "first")).isFalse();
+
+    ada.locator("#lines p").first().scrollIntoViewIfNeeded();
+    List.of(tall, "missed").forEach(text -> type(bob, text));
+    assertThat(isInView(ada, "missed")).isFalse();
+    assertThat(isInView(ada, "first")).isTrue();
+
+    type(ada, "her own");
+    assertThat(isInView(ada, "her own")).isTrue();
+  }
+
+  private static void assertAReloadMarksOnlyUnreadRooms(Page ada, Page bob) {
+    say(ada, 0, "note");
+    assertShown(ada, 0, "adanote");
+    ada.reload();
+    ada.waitForSelector("#lines p:has-text('note')");
+    type(ada, "second note"); // arrives in a later poll than the messages of the other room
+    assertShown(ada, 0, "adanote", "adasecond note");
+    assertThat(ada.locator(".unread").count()).isZero();
+
+    type(bob, "news");
+    ada.waitForSelector(".unread:text('Shared')");
+    ada.reload();
+    ada.click(".unread:text('Shared')");
+    assertThat(ada.locator(".unread").count()).isZero();
+  }
+
+  /** Waits for the message with this text, and returns whether the reader sees it. */
+  private static boolean isInView(Page page, String text) {
+    return Chromium.isInView(page.locator("#lines p:has-text('" + text + "')"));
+  }
+
   private static void signal(String name, long... processes) throws Exception {
     for (long pid : processes) {
       assertThat(new ProcessBuilder("kill", "-" + name, "" + pid).start().waitFor()).isZero();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.microsoft.playwright.Page;
+import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.ColorScheme;
 import io.replog.it.harness.Answer;
 import io.replog.it.harness.Chromium;
@@ -27,6 +28,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeAll;
@@ -36,8 +38,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
 /**
- * Runs the programs of {@code docs/use/chats.md}, and its page in Chromium. Only addresses, and in
- * one test the TTLs, differ from the printed text. Each test has a customer of its own.
+ * Runs the programs of {@code docs/use/chats.md}, and its page in Chromium. Only addresses and
+ * times differ from the printed text. Each test has a customer of its own.
  */
 @Tag("slow")
 @Timeout(400)
@@ -72,6 +74,36 @@ class ChatsGuideIT {
       export async function* model(messages) {
         console.log(messages.at(-1).text);
         yield `(${messages.map(({ text }) => text)})`;
+      }
+      """;
+
+  /** Hangs after its first token, once for each question, and ignores its signal. */
+  private static final String HANGING_MODEL =
+      """
+      import { setTimeout as sleep } from "node:timers/promises";
+      const asked = new Set(["quick"]);
+      export async function* model(messages, signal) {
+        const { text } = messages.at(-1);
+        if (!asked.has(text)) {
+          asked.add(text);
+          signal.onabort = () => console.log(signal.reason.message);
+          yield "stuck";
+          await new Promise(() => {});
+        }
+        for (const token of text) yield await sleep(400, token);
+      }
+      """;
+
+  private static final String ENDLESS_MODEL =
+      """
+      import { setTimeout as sleep } from "node:timers/promises";
+      export async function* model() {
+        console.log("begins");
+        try {
+          for (let number = 0; ; number++) yield await sleep(50, `${number} `);
+        } finally {
+          console.log("ends");
+        }
       }
       """;
 
@@ -131,6 +163,7 @@ class ChatsGuideIT {
     awaitDraft("a1 ");
     page.reload();
     awaitDraft("a1 ");
+    assertThat(page.isVisible("#waiting")).isTrue();
     first.type("a2 ");
     awaitDraft("a1 a2 ");
     assertThat(post("/ask", Map.of("chat", chat(), "text", "And?")).expect(409).body())
@@ -152,7 +185,11 @@ class ChatsGuideIT {
     assertThat(types()).containsExactly("question", "attempt");
     awaitDraft("a1 ");
 
-    finishAsTheOnlyAnswer(successor());
+    Program second = worker(ECHOING_MODEL);
+    awaitMessages("Why?", "a1 ");
+    awaitIdlePool();
+    assertThat(types()).containsExactly("question", "attempt", "answer");
+    assertThat(second.drain()).as("the model's runs").isEmpty();
   }
 
   @Test
@@ -214,7 +251,101 @@ class ChatsGuideIT {
   }
 
   @Test
-  void theHistoryScrollsUpToItsBeginning() throws Exception {
+  void eightHangingQuestionsHoldUpNoOther() throws Exception {
+    open("ninth", server());
+    worker(HANGING_MODEL);
+    for (int number = 0; number < 8; number++) {
+      post("/ask", Map.of("text", "hang " + number)).expect(200);
+    }
+    Wait.until("eight answers begin", PATIENCE, () -> streams("answers/ninth/").size() == 8);
+    ask("quick");
+    awaitMessages("quick", "quick");
+  }
+
+  @Test
+  void aSilentModelIsAskedAgainAndASlowOneIsNot() throws Exception {
+    open("silent", server());
+    Program worker = worker(replaced(printedWorker(), "30_000", "3000"), HANGING_MODEL);
+    ask("four seconds");
+    awaitMessages("four seconds", "four seconds");
+    assertThat(types()).containsExactly("question", "attempt", "attempt", "answer");
+    assertThat(worker.drain()).containsExactly("the model is silent");
+  }
+
+  @Test
+  void closingItsStreamEndsAnAnswerWithTheTokensSoFar() throws Exception {
+    open("stopper", server());
+    Program worker = worker(ENDLESS_MODEL);
+    ask("Count!");
+    page.waitForSelector("#draft:has-text('0 1 2')");
+
+    node.post("/v1/stream/" + events().get(1).text("stream"), "", "Stream-Closed", "true")
+        .expect(204);
+
+    awaitMessages("Count!", firstAttempt().body().replaceAll("[^0-9 ]", ""));
+    assertThat(page.isVisible("#waiting")).isFalse();
+    awaitIdlePool();
+    assertThat(types()).containsExactly("question", "attempt", "answer");
+    assertThat(worker.drain()).containsExactly("begins", "ends");
+    assertThat(worker.errors()).doesNotContain("has failed");
+  }
+
+  @Test
+  void aChatLoadsAndGoesOnAfterItsTokenHasFailed() throws Exception {
+    open("patient", server());
+    worker(ECHOING_MODEL);
+    ask("a");
+    awaitMessages("a", "(a)");
+
+    Runnable repair = fail(url -> url.contains("/token?"));
+    page.reload();
+    page.waitForSelector("[role=status]:has-text('out of order')");
+    repair.run();
+
+    awaitMessages("a", "(a)");
+    awaitChats(1);
+    assertNoError();
+    ask("b");
+    awaitMessages("a", "(a)", "b", "(a,(a),b)");
+  }
+
+  @Test
+  void aSlowQuestionIsAskedOnceAndSparesWhatIsTypedMeanwhile() throws Exception {
+    open("hasty", server());
+    Program worker = worker(ECHOING_MODEL);
+    List<Route> held = new ArrayList<>();
+    page.route("**/ask?*", held::add);
+    page.fill("input", "a");
+    page.dblclick("#ask");
+    page.fill("input", "b");
+    page.press("input", "Enter");
+    page.waitForCondition(() -> !held.isEmpty());
+    held.getFirst().resume();
+    awaitMessages("a", "(a)");
+    assertThat(held).hasSize(1);
+    assertThat(page.inputValue("input")).isEqualTo("b");
+
+    page.click("#ask");
+    page.fill("input", "c");
+    page.waitForCondition(() -> held.size() == 2);
+    held.getLast().fulfill(new Route.FulfillOptions().setStatus(500).setBody("no server"));
+    page.waitForSelector("[role=alert]:text('no server')");
+    assertThat(page.inputValue("input")).isEqualTo("b c");
+
+    page.click("#ask");
+    page.fill("input", "d");
+    page.waitForCondition(() -> held.size() == 3);
+    assertNoError();
+    held.getLast().resume();
+    awaitMessages("a", "(a)", "b c", "(a,(a),b c)");
+    page.waitForSelector("#ask:enabled");
+    assertThat(page.inputValue("input")).isEqualTo("d");
+    assertThat(streams("chats/hasty/")).hasSize(1);
+    assertThat(worker.drain()).containsExactly("a", "b c");
+  }
+
+  @Test
+  void theHistoryScrollsUpToItsBeginningAlsoAfterAFailedRead() throws Exception {
     open("reader", server());
     String path = "/v1/stream/chats/reader/1-long";
     node.put(path, "").expect(201);
@@ -224,18 +355,71 @@ class ChatsGuideIT {
       String type = number % 2 == 0 ? "question" : "answer";
       node.post(path, Json.object(Map.of("type", type, "text", texts.getLast()))).expect(204);
     }
-
     page.click("li a");
-    for (int from : new int[] {70, 20, 0}) {
-      awaitMessages(texts.subList(from, 120).toArray(String[]::new));
-      page.locator("hr").scrollIntoViewIfNeeded();
+    awaitMessages(texts.subList(70, 120).toArray(String[]::new));
+
+    Runnable repair = fail(url -> url.contains("before="));
+    page.locator("#older").scrollIntoViewIfNeeded();
+    page.waitForSelector("[role=status]:has-text('404')");
+    assertThat(Chromium.isInView(page.locator("#older"))).isTrue();
+    repair.run();
+
+    awaitMessages(texts.subList(20, 120).toArray(String[]::new));
+    assertNoError();
+    page.evaluate("document.querySelector('#older').scrollIntoView()");
+    awaitMessages(texts.toArray(String[]::new));
+    assertThat(page.locator("#older").count()).isZero();
+  }
+
+  @Test
+  void oneOfFortyChatsFitsAPhoneAndCanBeDeleted() throws Exception {
+    open("many", server());
+    worker(ECHOING_MODEL);
+    for (int number = 0; number < 39; number++) {
+      node.put("/v1/stream/chats/many/" + number + "-old", "").expect(201);
+    }
+    ask("stay");
+    awaitMessages("stay", "(stay)");
+    String staying = chat();
+    page.click("#new");
+    ask("go");
+    awaitMessages("go", "(go)");
+    awaitChats(41);
+    page.setViewportSize(360, 640);
+    assertThat(page.getAttribute("meta[name=viewport]", "content")).contains("device-width");
+    for (String part : List.of("li a[href='#" + chat() + "']", ".answer", "#delete", "#ask")) {
+      assertThat(Chromium.isInView(page.locator(part))).as(part).isTrue();
+    }
+
+    String deleted = page.url();
+    page.evaluate("() => { window.confirm = () => true; }");
+    page.click("#delete");
+    page.waitForFunction("!location.hash && !document.querySelector('[role=alert]').textContent");
+    awaitChats(40);
+    awaitMessages();
+    assertThat(streams("answers/many/")).singleElement().asString().contains(staying);
+
+    page.navigate(deleted);
+    page.waitForSelector("[role=alert]:has-text('404')");
+    page.click("li a[href='#" + staying + "']");
+    awaitMessages("stay", "(stay)");
+    assertNoError();
+  }
+
+  @Test
+  void gitIgnoresTheSecretsThatTheCommandsLeaveInTheCheckout() throws IOException {
+    assertThat(printed("Run it", "sh", 0)).contains("> jwt-secret", "--data model-data");
+    String git = "git --git-dir='%s'".formatted(processes.newDirectory("empty.git"));
+    for (String file : List.of("jwt-secret", "model-data/security/token")) {
+      String line = "%s init -q --bare; %s --work-tree=. check-ignore %s".formatted(git, git, file);
+      assertThat(processes.shell(Map.of(), line).exitCode()).as(file).isZero();
     }
   }
 
   @Test
   void aKeptChatOutlivesBothTtlsWithItsAnswers() throws Exception {
     open("keeper", replaced(server(), "30 * 86_400_000", "8000"));
-    String source = replaced(printed("The worker", "js", 0), "3_600_000", "8000");
+    String source = replaced(printedWorker(), "3_600_000", "8000");
     worker(source, printed("The worker", "js", 1));
     ask("stay");
     awaitMessages("stay", "You asked: stay");
@@ -312,7 +496,29 @@ class ChatsGuideIT {
     assertThat(types()).containsExactly("question", "attempt", "attempt", "answer");
     page.reload();
     awaitMessages("Why?", "b1 b2 ");
-    assertThat(page.textContent("#draft") + page.textContent("[role=alert]")).isEmpty();
+    assertThat(page.textContent("#draft")).isEmpty();
+    assertThat(page.isVisible("#waiting")).isFalse();
+    assertNoError();
+  }
+
+  private void assertNoError() {
+    assertThat(page.textContent("[role=alert]") + page.textContent("[role=status]")).isEmpty();
+  }
+
+  /**
+   * Answers the page's requests for these URLs like a proxy that has lost its route. The library
+   * does not repeat such a read. Returns the action that ends the fault.
+   */
+  private Runnable fail(Predicate<String> urls) {
+    page.route(
+        urls,
+        route ->
+            route.fulfill(
+                new Route.FulfillOptions()
+                    .setStatus(404)
+                    .setHeaders(Map.of("Access-Control-Allow-Origin", "" + site.url()))
+                    .setBody("out of order")));
+    return () -> page.unroute(urls);
   }
 
   private void open(String name, String server) throws IOException {
@@ -331,8 +537,13 @@ class ChatsGuideIT {
     return replaced(printed("The server", "js", 0), "8090", "" + site.url().getPort());
   }
 
+  private static String printedWorker() throws IOException {
+    return printed("The worker", "js", 0);
+  }
+
+  /** Starts a worker that waits for the model's next token as long as a test may take. */
   private Program worker(String model) throws IOException {
-    return worker(printed("The worker", "js", 0), model);
+    return worker(replaced(printedWorker(), "30_000", "400_000"), model);
   }
 
   private Program worker(String source, String model) throws IOException {
@@ -362,7 +573,7 @@ class ChatsGuideIT {
     page.press("input", "Enter");
     page.waitForFunction(
         "(text) => [...document.querySelectorAll('.question')].at(-1)?.textContent === text"
-            + " && !document.querySelector('input').value",
+            + " && !document.querySelector('#ask').disabled",
         text);
   }
 
@@ -402,7 +613,7 @@ class ChatsGuideIT {
   }
 
   private String chat() {
-    return page.url().replaceFirst(".*chat=", "");
+    return page.url().replaceFirst(".*#", "");
   }
 
   private List<Json> events() {

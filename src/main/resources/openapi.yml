@@ -90,6 +90,34 @@ info:
     With TLS, the client's `close_notify` closes the connection in both directions.
 
     </details>
+
+    <details><summary>Host names, connections and caches</summary>
+
+    Over the loopback interface, a node accepts only `localhost`, `*.localhost`, loopback addresses and the names in its settings `host`, `advertise`, `url` and `http.hosts`.
+    On other addresses, the node checks `Host` only if `replog.http.hosts` is set, and then also accepts its own address.
+
+    A node sends `Connection: close` when its client should choose a node again:
+
+    | cause | the response that ends the connection |
+    |---|---|
+    | The node is cut off, or a master has removed it | each 503, and the response to a read that has waited |
+    | The node has reached its limit of followers or of forwarded requests | that 503 |
+    | The node stops, on Kubernetes | the next one |
+    | The connection is older than `replog.http.max-connection-age` allows | the next response. The node skips a chunked response whose length it does not know in advance, unless that is an event stream |
+
+    The limit on the age cuts no response, so an open tail of `/messages` stays on its node. Other nodes, and clients that pipeline their requests, keep their connections.
+
+    At `replog.limits.connections`, the node closes one connection for each new one. It takes the first rule that applies:
+
+    1. Connections that have not yet sent a valid request make up more than a quarter of the limit. The node closes the oldest of them.
+    2. Some connections have been idle for at least 2 s. The node closes the one that has been idle longest.
+    3. Some connections belong to clients, not to other nodes. The node closes the one with the oldest request. A connection that has been idle for less than 2 s counts as one with a request.
+    4. Only connections of other nodes are left. The node closes the one with the oldest request.
+
+    A read of a stream has `Cache-Control: private, no-cache`. It has `no-store` instead if it uses a signed token or `last`, or if it is a `HEAD`, an event stream or an error.
+    A compressed body has the weak form of the plain body's `ETag`, which begins with `W/`. Both forms work in `If-None-Match` and in `If-Match`.
+
+    </details>
   license: {name: Apache-2.0, identifier: Apache-2.0}
 servers:
   - url: /

@@ -74,17 +74,12 @@ class ConfigurationTableTest {
 
     A duration has the unit `ms`, `s`, `m`, `h` or `d`, or is `PT1S` or a number of milliseconds. A size has the unit `KiB`,
     `MiB`, `GiB` or `TiB`, or is a number of bytes. A URL may omit `http://`, and a host name has neither scheme nor port.
-    Commas separate the items of a list. A Kubernetes name has 1 to 253 lower-case letters, digits, `-` or `.`, and begins
-    and ends with a letter or digit.
+    Commas separate the items of a list.
     """
         + Property.byTopic().entrySet().stream()
             .map(ConfigurationTableTest::section)
             .collect(Collectors.joining())
         + """
-
-        `replog cluster` uses `--port` as the port of its first node and `--data` as the parent of all data directories
-        (default: `replog-data`). It passes all other settings to its nodes. It enables `replog.faults.enabled` unless that is
-        set to `false`.
 
         ## The script `./replog`
 

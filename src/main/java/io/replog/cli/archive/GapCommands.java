@@ -31,6 +31,15 @@ final class GapCommands {
         "Gives up the entries and kept files that the archive lacks, so that the master stops"
             + " reporting them and resumes retention. Deletes nothing.",
         "Changes nothing without --accept-data-loss."
+      },
+      footer = {
+        "",
+        "Retention removes the oldest kept files from the disks, so only the archive has them. If"
+            + " it loses such files, reads of their entries get 503, and retention and compaction"
+            + " wait. Copy the files back from a backup if you can. This command gives up all"
+            + " missing files at once, together with any gaps. Retention and compaction then go on,"
+            + " and the files' entries stay unreadable. A file that is present but damaged, or that"
+            + " belongs on the disks too, needs 'replog give-up-file'."
       })
   static final class Accept extends ReplogCommand {
     @Mixin private final SourceOptions source = new SourceOptions();
@@ -81,7 +90,16 @@ final class GapCommands {
       mixinStandardHelpOptions = true,
       sortOptions = false,
       description =
-          "Lets the cluster of --cluster begin a new archive in place of one that has vanished.")
+          "Lets the cluster of --cluster begin a new archive in place of one that has vanished.",
+      footer = {
+        "",
+        "The active master begins the new archive within seconds. It also needs this command"
+            + " if it finds a shorter archive in place of the real one, and the real one is lost.",
+        "",
+        "If an object 'origin' is damaged, and you have no backup of it, delete that object,"
+            + " and run this command. The master then keeps all other objects, also those of the"
+            + " earlier eras from which the cluster descends."
+      })
   static final class Begin extends ReplogCommand {
     @Mixin private final SourceOptions source = new SourceOptions();
 

@@ -25,7 +25,28 @@ import picocli.CommandLine.Option;
     name = "list",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Shows the clusters and their eras, with entries, times and gaps.")
+    description = "Shows the clusters and their eras, with entries, times and gaps.",
+    footer = {
+      "",
+      "A later era shares the older entries with the era that it continues. An era has one"
+          + " of these states:",
+      "- current: a restore takes this era by default.",
+      "- replaced: a later era has taken its place. That era has all entries of this era,"
+          + " or it began after this era's last append. If a replaced era is damaged, restore,"
+          + " verify and prune only warn, unless the restore needs the damaged entries.",
+      "- competing: several eras took appends side by side, or a clock was wrong. Choose"
+          + " one with --era.",
+      "- unreadable: the object 'origin', which says where the era begins, is missing or"
+          + " damaged. Put that object back.",
+      "",
+      "The line 'lacks' counts the kept files that the archive has lost. With --output"
+          + " json, the document has the facts of the text report.",
+      "",
+      "A drill that has run without REPLOG_ARCHIVE_READ_ONLY=true has added an era, for"
+          + " which erasures in the real cluster wait. Stop the drill's nodes, and delete all"
+          + " objects below CLUSTER/ERA/ in the archive. CLUSTER is the cluster id, and ERA is the"
+          + " number of the drill's era, padded with zeros to 20 digits."
+    })
 final class ListCommand extends ReplogCommand {
   @Mixin private final SourceOptions source = new SourceOptions();
 

@@ -36,6 +36,36 @@ import picocli.CommandLine.Parameters;
       "Restores a log from its archive into the data directory of a master that continues alone."
           + " Sequences, hashes, timestamps, keys and cursors stay the same.",
       "Changes nothing without --accept-data-loss."
+    },
+    footer = {
+      "",
+      "After an interruption, also by a power cut, run the command again. It begins again,"
+          + " or says that the directory is complete. No node starts on an incomplete restore.",
+      "",
+      "If a master's clock was once wrong, the log's timestamps can jump back, and so reach"
+          + " --to-time at several sequences. The command then names them; repeat it with one as"
+          + " --to-sequence. If a trim, a prune or an erasure has taken your point, the command"
+          + " names the earliest one that remains.",
+      "",
+      "With --from or --newest, the nodes read the older entries from the archive, so keep"
+          + " its URL. The master recognizes only the idempotency keys of the restored part. A"
+          + " node must find every live stream in its log, so the restore may begin earlier than"
+          + " you ask. In a compacted log, these options have no effect: the command writes the"
+          + " kept files that the nodes had on their disks at the chosen point, and the log after"
+          + " these files. The nodes read any older kept files from the archive.",
+      "",
+      "If the archive is damaged, and you cannot put its objects back:",
+      "- If it has a gap, choose a side. --to-sequence restores the part before the gap,"
+          + " and --from the part after it. The command names both numbers before it writes"
+          + " anything.",
+      "- If a stream needs a damaged object, move that object out of the archive. That"
+          + " leaves a gap, and you can restore the part after it.",
+      "- If a kept file is missing or damaged, choose an earlier point. As a last resort,"
+          + " give --skip-lost-files, which names each file that it leaves out. Then start the"
+          + " master, and give these files up: see 'replog help archive accept-gaps'.",
+      "",
+      "If a trim or a gap has taken the entry with a stream's settings, that stream is"
+          + " lost, and the command warns."
     })
 public final class RestoreCommand extends ReplogCommand {
   @Mixin private final SourceOptions source = new SourceOptions();

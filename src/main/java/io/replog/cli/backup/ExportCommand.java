@@ -42,7 +42,32 @@ import picocli.CommandLine.Option;
             + " verifies the hashes. If the file exists, verifies it and appends the missing"
             + " entries; if compaction has passed its end, writes a new file and keeps the old one."
             + " Fails unless the master confirms that the node is current. With tokens, it needs"
-            + " the role operate.")
+            + " the role operate.",
+    footer = {
+      "",
+      "Each line has sequence, epoch, timestamp, message, key and hash. The first line adds"
+          + " previousHash, so the file alone is enough to check its hash chain. The command stops"
+          + " at a changed or missing line. --file /dev/null only checks the hashes.",
+      "",
+      "The command refuses to continue a file that belongs to another log, that has entries"
+          + " which the node lacks, or that another user could replace. If a trim or retention has"
+          + " taken a message that the file lacks, it asks for a new file. After a power cut, run"
+          + " it again: it continues the file or begins it anew, and deletes its hidden drafts.",
+      "",
+      "A node that you export with --allow-stale may have later entries than it knows as"
+          + " committed. 'replog recover' keeps these.",
+      "",
+      "The export of a compacted log has holes, and the format version 2. If an archive"
+          + " still has every entry, the export has no holes, and keeps version 1. But if that"
+          + " archive has an accepted gap, or does not answer, the export takes the kept files,"
+          + " and has version 2. If the archive also has entries that are older than all kept"
+          + " files, the command asks for --from. If you have given up a lost kept file, the"
+          + " export leaves out its entries, and warns.",
+      "",
+      "For a compacted log, prefer --file: an export to the standard output fails if"
+          + " compaction moves entries that the export has not read yet. An interrupted export of"
+          + " a compacted log begins anew, unless its file was whole before."
+    })
 public final class ExportCommand extends ReplogCommand {
   private static final String STANDARD_OUTPUT = "-";
   private static final int BUFFER_BYTES = 1 << 16;

@@ -38,7 +38,27 @@ import picocli.CommandLine.Parameters;
         "Appends the entries of an export file to an empty cluster, with the same sequences and"
             + " idempotency keys. Continues an interrupted import if the cluster already contains"
             + " the first entries of the file. For a file with streams, start the master with"
-            + " replog.streams.enabled=false.")
+            + " replog.streams.enabled=false.",
+    footer = {
+      "",
+      "The command verifies the file's hash chain, and stops at a changed or missing line."
+          + " It sends up to 500 entries in one request. After a lost response, it compares the"
+          + " messages that the cluster has stored, and sends the rest. If a takeover has dropped"
+          + " earlier entries, repeat the command. If a key occurs twice, the later message can"
+          + " lose its key; the command reports how many did.",
+      "",
+      "Compaction appends entries of its own, which would stop the import. So the master"
+          + " suspends compaction during an import. It resumes compaction after a minute without"
+          + " an imported entry, after a restart, or if a disk is nearly full. To be sure that"
+          + " compaction stays off, set replog.streams.enabled=false also for a file without"
+          + " streams.",
+      "",
+      "The command exits with 1 if the cluster has lost the first append of a stream. It"
+          + " also names each stream whose beginning the file lacks, but cannot name a stream that"
+          + " has no entry in the file at all. If the file ends in the middle of a write to a"
+          + " stream, the command leaves that write out and fails. Repeat the export and the"
+          + " import before you enable streams again."
+    })
 public final class ImportCommand extends ReplogCommand {
   private static final String STANDARD_INPUT = "-";
 

@@ -42,6 +42,14 @@ import picocli.CommandLine.Option;
           + " previous one. With --rate, the loop is open: appends are scheduled at a fixed rate,"
           + " independent of the responses, and their latency is measured from the scheduled time.",
       "",
+      "In a closed loop, a slow node gets fewer requests. That hides the delay of the"
+          + " requests that were never sent (coordinated omission). A fresh cluster is much slower"
+          + " in its first seconds, so choose a long --duration for figures that you compare. With"
+          + " --followers, the command fails unless each follower gets every new entry once and in"
+          + " order.",
+      "",
+      "With --output json, the document has the facts of the text report.",
+      "",
       "Exit codes: 0 success, 1 some appends or followers failed, 2 invalid usage, 3 some write"
           + " concerns were not met in time."
     })

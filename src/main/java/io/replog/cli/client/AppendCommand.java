@@ -41,6 +41,17 @@ import picocli.CommandLine.Parameters;
     description = "Appends a message, or each line of the standard input as a message.",
     footer = {
       "",
+      "Ctrl-C ends the wait, but the message stays in the log. If the result is unknown,"
+          + " the command prints a --key. Repeat the command with that key while the master"
+          + " remembers it, and the log has the message once. If the append has already waited,"
+          + " the master may have forgotten the key. The command then prints no key, but the"
+          + " sequence and epoch, if a node has named them. Look for the message with 'replog"
+          + " read' before you repeat it.",
+      "",
+      "With -, a blank line is a message too, and the input may be UTF-16 with a byte-order"
+          + " mark. After the first ten lines, the command sends batches. It sends each line alone"
+          + " if you give --key, or if the cluster has deduplication=content.",
+      "",
       "Exit codes: 0 success, 1 failure, 2 invalid usage, 3 appended, but the write concern was not"
           + " met in time."
     })

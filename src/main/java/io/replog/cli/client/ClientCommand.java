@@ -33,6 +33,8 @@ import picocli.CommandLine.Option;
       "                       prints the messages on a node",
       "  status, help, quit or exit",
       "",
+      "The command retries safely by itself. It keeps a history in ~/.replog_history.",
+      "",
       "Exit codes with a file or a pipe: 0 all lines succeeded, 1 a line failed, 3 all were"
           + " appended, but a write concern was not met in time."
     })

@@ -29,6 +29,44 @@ import picocli.CommandLine.Option;
           + " and from the archive. Needs compaction.",
       "Exits with 0 once that is proven for the disks and the archive that it lists as checked."
           + " Otherwise it names the obstacle, and says whether the erasure goes on."
+    },
+    footer = {
+      "",
+      "The proof is that every node has deleted and fsynced, and that a listing of the"
+          + " archive shows no object with erased data. The command warns if the bucket answers a"
+          + " deletion with a delete marker. It cannot detect old versions in a storage that"
+          + " answers without one.",
+      "",
+      "After a failure or a restore, an erasure can wait for these obstacles:",
+      "",
+      "- You have accepted a gap in the archive, from the time before compaction. The"
+          + " erasure would remove the record that messages were lost. Save the messages before"
+          + " the gap, and then run the trim that the command names.",
+      "",
+      "- You have undone a trim, or the end of the archive, and so brought messages back."
+          + " The erasure would delete them. Export those that you need, and get those from before"
+          + " an earlier erasure from a restore. Then run the trim that the command names.",
+      "",
+      "- A node has a rolled-back file with stream entries. The erasure may not delete the"
+          + " file, because it also has messages, or entries from before a restore or recovery."
+          + " Save what you need of the file, and delete it.",
+      "",
+      "- A node has a file kept/*.set-aside. It may be the last copy of entries that you"
+          + " have given up, or that a rebuilt catalog lacks. Save the file if you need it, and"
+          + " delete it.",
+      "",
+      "- The archive has objects in damaged/. They may hold erased data, and replog never"
+          + " deletes them. Save what you need of them, and delete that directory.",
+      "",
+      "- An earlier era took appends while this cluster ran. The erasure would delete these"
+          + " appends. Stop that era's nodes, and restore what you need. Then delete its pack/ and"
+          + " tail/.",
+      "",
+      "- The archive has a later era, so another cluster seems to have replaced this one."
+          + " Erase in that cluster. If the era comes from a drill, delete its objects instead.",
+      "",
+      "- A fork has lost entries, so the master cannot tell which appends it still needs."
+          + " Cut the fork after the loss, or delete it."
     })
 public final class EraseCommand extends ReplogCommand {
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);

@@ -26,7 +26,22 @@ import picocli.CommandLine.Parameters;
         "Takes a secondary out of the cluster. Ask the active master. If the masters were started"
             + " with a list of --secondaries, change the list of each master first; otherwise a"
             + " restarted master adds the secondary again. Exits with 0 once the secondary has"
-            + " left.")
+            + " left.",
+    footer = {
+      "",
+      "The removal needs a majority of the other nodes. While a new master still fetches"
+          + " kept files, it also waits if too few of the other secondaries have them all. Each"
+          + " running standby sees the removal, and then drops the secondary from its own list."
+          + " Until the masters have restarted with the new list, 'replog status' names the"
+          + " secondary in a line that begins with Dropped.",
+      "",
+      "If the command exits with 1 after --wait, the removal still goes on. But only the"
+          + " active master remembers the request. So repeat the command if that master restarts,"
+          + " or if another one takes over.",
+      "",
+      "On Kubernetes, scale the secondaries down instead. The master refuses the removal"
+          + " with 409 while the StatefulSet wants that secondary."
+    })
 public final class RemoveSecondaryCommand extends ReplogCommand {
   private static final String GOES_ON =
       "The removal goes on. Repeat the command if the master restarts, or another takes over";

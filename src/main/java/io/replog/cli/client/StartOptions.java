@@ -28,7 +28,7 @@ final class StartOptions {
       description =
           "Begin with the first message of this time or later: an age such as 10m, 2h or 7d, "
               + Spelling.TIME
-              + ".")
+              + ". An age counts back from this machine's clock.")
   private @Nullable String since;
 
   @Option(names = "--last", paramLabel = "N", description = "Begin with the last N messages.")

@@ -21,7 +21,32 @@ import picocli.CommandLine.Option;
     name = "status",
     description =
         "Prints the status of the cluster as this node knows it. Only the active master knows all"
-            + " nodes.")
+            + " nodes.",
+    footer = {
+      "",
+      "The command says why the oldest entry is still on the disks. That cause can be up to"
+          + " 10 s old. GET /cluster and the metric replog_log_held name it as a reason:",
+      "  NO_RETENTION   no retention is set",
+      "  RETENTION      the retention still covers its segment",
+      "  LIVE_DATA      compaction finds too little dead data, or only in the newest",
+      "                 segments",
+      "  COMPACTION     compaction waits",
+      "  STREAM         a stream needs it",
+      "  SECONDARY      a secondary lacks it",
+      "  ARCHIVE        the archive lacks it",
+      "  DEDUPLICATION  the master needs its idempotency key",
+      "  UNCOMMITTED    a majority lacks it, or a certified append waits for",
+      "                 signatures",
+      "  TRIMMING       the master has not deleted the file yet",
+      "",
+      "A disk is low when it nears the reserve for deletions. The master keeps that reserve"
+          + " on its own disk, and on enough secondaries for a majority.",
+      "",
+      "The command reports the failing and parked jobs of workers, but no deferred ones. It"
+          + " also reports dropped appends, which an expiry, a deletion, a cap or a cut has taken"
+          + " before a worker had finished them. The master counts these in memory, so a takeover"
+          + " sets the count to 0."
+    })
 public final class StatusCommand extends ReplogCommand {
   private static final long INTERVAL_MS = 1000;
   private static final String CLEAR = "\033[H\033[2J\033[3J";

@@ -23,7 +23,13 @@ import picocli.CommandLine.Option;
     description =
         "Prints the messages of the log and then each new message, until Ctrl-C. After a lost"
             + " connection it continues after the last printed message, and reports if printed"
-            + " messages were rolled back.")
+            + " messages were rolled back.",
+    footer = {
+      "",
+      "The command connects again if its connection breaks or is silent for 30 s, or if its"
+          + " node is far behind or has no master. It then takes the next URL, if it has several."
+          + " It misses no message."
+    })
 public final class TailCommand extends ReplogCommand {
   /** Read concerns. The names are those of the HTTP API. */
   enum Concern {

@@ -26,7 +26,32 @@ import picocli.CommandLine.Option;
         "Permanently deletes old messages on all nodes. Deletes only complete segment files, and"
             + " only messages that every secondary has, unless the master has left that secondary"
             + " behind; so the log may begin before N. Also gives up these messages in the archive:"
-            + " a restore no longer has them. Exits with 1 if the trim is unfinished after --wait.")
+            + " a restore no longer has them. Exits with 1 if the trim is unfinished after --wait.",
+    footer = {
+      "",
+      "If the log still begins before N, the command says why, and exits with 0. It stops"
+          + " at a live stream whose only copy the archive has: delete that stream first. While a"
+          + " new master still fetches kept files, a trim waits for the files with the messages"
+          + " that it deletes.",
+      "",
+      "If the master or the archive does not answer, the command exits with 1, but the trim"
+          + " may go on. An unfinished trim is not cancelled: only a restart of the master or a"
+          + " takeover stops it. Repeat the command to finish the trim, and to see its result.",
+      "",
+      "To delete old messages continually, set replog.retention.bytes or"
+          + " replog.retention.age on the masters. The master applies them every 10 s. It searches"
+          + " for old entries less often, because that search reads the log: the time between two"
+          + " searches is 1 %% of the age.",
+      "",
+      "The age counts back from the last write. The master also writes by itself: when a"
+          + " stream expires, a read renews a TTL, a cap on age cuts a stream, or an erasure"
+          + " begins. With compaction, it also writes when a disk is nearly full, so that old"
+          + " idempotency keys expire.",
+      "",
+      "An entry keeps its age across restarts, but does not age while the cluster is"
+          + " stopped, or while the master's machine sleeps. Each restart or takeover keeps"
+          + " entries longer."
+    })
 public final class TrimCommand extends ReplogCommand {
   private static final SettingType<Duration> WAIT =
       SettingType.duration(Duration.ZERO, Duration.ofDays(30));

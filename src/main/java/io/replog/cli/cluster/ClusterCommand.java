@@ -29,7 +29,25 @@ import picocli.CommandLine.Spec;
     footer = {
       "",
       "Fault injection (PUT /faults) is enabled unless REPLOG_FAULTS_ENABLED=false. Nodes that stop"
-          + " are not restarted. Ctrl-C stops the cluster."
+          + " are not restarted. Ctrl-C stops the cluster.",
+      "",
+      "The command passes the settings in its environment to its nodes.",
+      "",
+      "The nodes also stop cleanly when you close the terminal. 'nohup replog cluster"
+          + " >/dev/null &' keeps them running. If a node ends, the command prints how to start it"
+          + " again. After a power cut, the next start completes unfinished secrets and keys.",
+      "",
+      "Each node logs to NODE.log in the data directory. Once that file exceeds 16 MiB, the"
+          + " command copies it to NODE.log.1, and empties it. A line that the node writes at that"
+          + " moment can be lost.",
+      "",
+      "A browser rejects the certificates of --secure. To try a page of your own, allow"
+          + " plain HTTP and the page's origin with these variables, and let the page use"
+          + " http://localhost:8080. Tokens are still required.",
+      "  REPLOG_TLS_REQUIRED=false REPLOG_HTTP_ORIGINS=http://localhost:3000",
+      "",
+      "With --output json, the document has data, and nodes[] with id, kind, url, pid,"
+          + " alive and log. The command keeps running."
     })
 public final class ClusterCommand extends ReplogCommand {
   private final SettingFlags flags = new SettingFlags();

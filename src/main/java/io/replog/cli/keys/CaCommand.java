@@ -20,7 +20,13 @@ import picocli.CommandLine.Option;
     name = "ca",
     description =
         "Prints the certificate of the authority that the nodes derive from their shared secret, as"
-            + " PEM. Use it for --ca-file, REPLOG_TLS_CA_FILE and curl --cacert.")
+            + " PEM. Use it for --ca-file, REPLOG_TLS_CA_FILE and curl --cacert.",
+    footer = {
+      "",
+      "Nodes accept each other whether their secret files begin with a byte-order mark or"
+          + " not. But if a node's file has the mark, that node's clients need a certificate that"
+          + " was made from a file with the mark."
+    })
 public final class CaCommand extends ReplogCommand {
   @Option(
       names = "--secret-file",

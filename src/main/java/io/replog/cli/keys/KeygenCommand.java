@@ -24,7 +24,26 @@ import picocli.CommandLine.Parameters;
     name = "keygen",
     description =
         "Generates the keys with which nodes sign their statements: a private key NODE.key for each"
-            + " node, and the public keys ring/NODE.pub for all nodes and for verify-receipt.")
+            + " node, and the public keys ring/NODE.pub for all nodes and for verify-receipt.",
+    footer = {
+      "",
+      "To give the nodes of a cluster keys:",
+      "1. Run this command on a machine that you trust, with the ids of masters, standbys"
+          + " and secondaries. A receipt needs signatures of about two thirds of these nodes, so"
+          + " leave out a node that is often down.",
+      "2. Copy the directory 'ring' to every node, and name it in REPLOG_EVIDENCE_RING.",
+      "3. Give each node only its own NODE.key, and name that file in"
+          + " REPLOG_EVIDENCE_KEY_FILE.",
+      "4. Delete the private keys on the machine where you created them.",
+      "5. Restart one node after the other.",
+      "6. Keep the ring where you check receipts. Never change it, because receipts of two"
+          + " rings may contradict each other.",
+      "",
+      "A node without a key stores copies as usual, so secondaries that you add later need"
+          + " no key. If a node's key was stolen, take that node out.",
+      "",
+      "If the command is interrupted, also by a power cut, run it again to complete the" + " keys."
+    })
 public final class KeygenCommand extends ReplogCommand {
   @Option(
       names = "--out",

@@ -32,6 +32,14 @@ import picocli.CommandLine.Parameters;
             + " contradictory statements. Needs no running node.",
     footer = {
       "",
+      "A lying node can answer with the valid receipt of another entry. So say which entry"
+          + " you expect, with --message or --sequence. If several clusters share their keys, also"
+          + " give --cluster.",
+      "",
+      "With --output json, the document has type (receipt or equivocation), holds and"
+          + " faults[]. That of a receipt also has cluster, sequence, epoch, message, hash,"
+          + " needed, attested[] and discarded[]. That of a proof also has node, epoch and kind.",
+      "",
       "Exit codes: 0 valid, 1 not valid, or not a receipt or proof, 2 invalid usage, or a file or"
           + " key cannot be read."
     })

@@ -67,7 +67,20 @@ public final class PoolCommand extends ReplogCommand {
   @Command(
       name = "show",
       description =
-          "Shows a reader's backlog, and the streams that fail, are parked or have waited longest.")
+          "Shows a reader's backlog, and the streams that fail, are parked or have waited longest.",
+      footer = {
+        "",
+        "Without --state, the command lists up to 100 streams. A master of 0.12.0 parks"
+            + " nothing, and refuses --state.",
+        "",
+        "The master keeps the waiting times of a pool's streams in 164 KiB, which is enough for"
+            + " about 700 streams with short names. Beyond that, it estimates these times from a"
+            + " sample. The pool's counts stay exact.",
+        "",
+        "The master remembers the errors of the last 20,000 ended leases; the attempts and"
+            + " waits are in the log. An error may have 1 KiB, and all errors 2 million characters."
+            + " Of each further error, the master keeps only about the first 100 bytes."
+      })
   static final class Show extends PoolSubcommand {
     /** The names are those of the option's values. */
     enum State {
@@ -171,7 +184,8 @@ public final class PoolCommand extends ReplogCommand {
       name = "forget",
       description =
           "Makes the master stop reporting a retired pool, until a worker claims again. Appends"
-              + " and positions stay.")
+              + " and positions stay.",
+      footer = {"", "With --output json, the document has 'reader' and 'prefix'."})
   static final class Forget extends PoolSubcommand {
     @Parameters(
         paramLabel = "PREFIX",

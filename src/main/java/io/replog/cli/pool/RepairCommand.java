@@ -156,7 +156,15 @@ abstract class RepairCommand extends PoolSubcommand {
       name = "retry",
       description =
           "Lets parked and failing jobs run now. A parked job gets all its attempts back. A"
-              + " deferred job runs only if you name its stream.")
+              + " deferred job runs only if you name its stream.",
+      footer = {
+        "",
+        "With a master of 0.12.0, the command reaches only the first 100 failing streams, and"
+            + " fails if there are more.",
+        "",
+        "With --output json, the document has 'reader', 'prefix' or 'stream', and the numbers"
+            + " of streams that were 'changed' and that 'refused'."
+      })
   static final class Retry extends RepairCommand implements Pools.RetryListener {
     @Override
     void repair(ReplogClient client) throws ClientException {
@@ -239,7 +247,16 @@ abstract class RepairCommand extends PoolSubcommand {
       name = "reset",
       description =
           "Moves a reader to the beginning of its streams, or to their end, and clears its attempts"
-              + " and waits.")
+              + " and waits.",
+      footer = {
+        "",
+        "The command also clears the attempts and waits where the reader is at the goal"
+            + " already.",
+        "",
+        "With --output json, the document has 'reader', 'prefix' or 'stream', and the numbers"
+            + " of streams that were 'changed' and that 'refused'. Only a position that has moved"
+            + " counts as changed."
+      })
   static final class Reset extends RepairCommand {
     /** The names are those of the option's values. */
     enum Goal {

@@ -49,7 +49,8 @@ import picocli.CommandLine.Parameters;
           + " the log that the next master takes over.",
       "First prints the state of this log and which messages may be lost. Changes nothing without"
           + " --accept-data-loss."
-    })
+    },
+    footer = {"", "With --output json, the document has the facts of the text report."})
 public final class RecoverCommand extends ReplogCommand {
   @Parameters(
       paramLabel = "DIR",

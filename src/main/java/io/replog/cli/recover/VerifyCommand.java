@@ -35,7 +35,17 @@ import picocli.CommandLine.Parameters;
     name = "verify",
     description =
         "Checks that all running nodes have the same log, or with DIR verifies the data directory"
-            + " of a stopped node.")
+            + " of a stopped node.",
+    footer = {
+      "",
+      "With DIR, the command prints a note for what a power cut leaves in a log, such as a"
+          + " stale index, and exits with 0. It exits with 1 if the node was still fetching kept"
+          + " files when it stopped, even if it stopped in order.",
+      "",
+      "With DIR and --output json, the document has whole, lastSequence, hash (null without"
+          + " a cluster), entries, segments, bytes, damages[] and notes[]. With --repair-from, it"
+          + " also has lostVote, and the changed files in repaired[]."
+    })
 public final class VerifyCommand extends ReplogCommand {
   private static final String LOST_VOTE =
       "The damage had reached the end of the log, and may have destroyed later entries that this"

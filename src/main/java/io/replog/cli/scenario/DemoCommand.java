@@ -15,6 +15,8 @@ import picocli.CommandLine.Mixin;
             + " as 'scenario acceptance'.",
     footer = {
       "",
+      "'replog help scenario' describes the document of --output json.",
+      "",
       "Exit codes: 0 all steps passed, 1 a step failed, 2 invalid usage. The cluster and its data"
           + " are deleted at the end, also after Ctrl-C."
     })

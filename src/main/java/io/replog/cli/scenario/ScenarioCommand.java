@@ -27,7 +27,19 @@ import picocli.CommandLine.Parameters;
       "",
       "docs/reference/scenarios.md describes the script format. Exit codes: 0 all steps passed, 1 a"
           + " step failed, 2 invalid usage or an invalid script. A temporary cluster and its data"
-          + " are deleted at the end, also after Ctrl-C."
+          + " are deleted at the end, also after Ctrl-C.",
+      "",
+      "With --output json, the document has scenario, title, the verdict (PASSED or"
+          + " FAILED), and the steps in order. 'held' counts the steps that were checked and as"
+          + " expected. Each step has these fields:",
+      "  line      the line of the script; 0 for the steps that begin every play",
+      "  step      the step in words",
+      "  checked   whether the step could have failed",
+      "  held      whether it was as expected",
+      "  expected  the expected result; null if the script expects nothing",
+      "  seen      the real result",
+      "  atMs      when the step ended, since the beginning of the play",
+      "  tookMs    how long the step took"
     })
 public final class ScenarioCommand extends ReplogCommand {
   /** The scenarios that a shell completes. */

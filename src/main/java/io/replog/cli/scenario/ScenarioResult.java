@@ -17,7 +17,7 @@ public record ScenarioResult(Scenario scenario, boolean passed, List<StepResult>
     return results.stream().filter(one -> one.checked() && one.passed()).count();
   }
 
-  /** Returns the JSON object that {@code docs/reference/scenarios.md} describes. */
+  /** Returns the JSON object that the help of {@link ScenarioCommand} describes. */
   public String json() {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("scenario", scenario.source());

@@ -27,7 +27,25 @@ import picocli.CommandLine.Parameters;
 /** {@code replog stream append}. */
 @Command(
     name = "append",
-    description = "Appends a text or the standard input, and prints the offset after it.")
+    description = "Appends a text or the standard input, and prints the offset after it.",
+    footer = {
+      "",
+      "Create the stream first. The command stores its data exactly once, even if the"
+          + " master changes meanwhile.",
+      "",
+      "The type of the stream says how the command reads the standard input:",
+      "- A JSON stream takes any number of values, also indented ones. An array is one" + " value.",
+      "- A text stream takes text in its charset. For a stream of UTF-8, the command"
+          + " converts input in UTF-16 that begins with a byte-order mark. It drops a leading"
+          + " mark, but keeps that of UTF-8 if the stream is still empty and has a type text/*.",
+      "- Any other stream takes bytes, which pass unchanged.",
+      "",
+      "The command ends each append at a line end, so the lines of several writers do not"
+          + " mix. It sends an unfinished line only after a second's pause, at 1 MiB, or at the"
+          + " end of the input. Many programs buffer their output, and so pause in the middle of a"
+          + " line. If the input looks like that, the command waits for the rest of the line even"
+          + " after a pause. Use --unbuffered for the tokens of a language model."
+    })
 final class AppendCommand extends OneStreamCommand {
   private static final Duration LINE_PAUSE = Duration.ofSeconds(1);
 

@@ -28,7 +28,18 @@ import picocli.CommandLine.Parameters;
     name = "list",
     mixinStandardHelpOptions = true,
     sortOptions = false,
-    description = "Lists the streams with their sizes, and how many appends each reader lags.")
+    description = "Lists the streams with their sizes, and how many appends each reader lags.",
+    footer = {
+      "",
+      "With --watch, the line 'synced' follows the streams that exist. Each later line is a"
+          + " change or a deletion, and changes that arrive together may give one line. After a"
+          + " broken connection or a change of master, the command prints what it has missed.",
+      "",
+      "With --output json, each document has the facts of the text report. With --watch, it"
+          + " has 'kind' (stream, deleted or synced) and, except for synced, 'name'. That of a"
+          + " stream also has contentType, appends, bytes, offset, closed, ttlSeconds and"
+          + " expiresAt."
+    })
 final class ListCommand extends ReplogCommand {
   /** A table keeps its rows in memory, so a long listing has several. */
   private static final int TABLE_ROWS = 1000;

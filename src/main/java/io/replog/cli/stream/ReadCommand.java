@@ -98,7 +98,19 @@ abstract class ReadCommand extends OneStreamCommand {
     return json.replace('\r', ' ').replace('\n', ' ');
   }
 
-  @Command(name = "read", description = "Prints the bytes of a stream, or a JSON value a line.")
+  @Command(
+      name = "read",
+      description = "Prints the bytes of a stream, or a JSON value a line.",
+      footer = {
+        "",
+        "With --output json, each append has the offset before it in 'start', and the offset"
+            + " after it in 'offset'. Its data is in 'messages' for a JSON stream, and else in"
+            + " 'base64'.",
+        "",
+        "To page backwards, begin with --last 50 --output json. For each earlier page, add"
+            + " --before with the 'start' of the first line. To page forwards, give --offset and"
+            + " --limit."
+      })
   static final class Once extends ReadCommand {
     @Option(
         names = "--before",
@@ -179,7 +191,12 @@ abstract class ReadCommand extends OneStreamCommand {
       name = "follow",
       description =
           "Like read, and then prints new data, until Ctrl-C or the stream is closed. Once a node"
-              + " has answered, it waits out any outage.")
+              + " has answered, it waits out any outage.",
+      footer = {
+        "",
+        "With --reader, the command fails if a second process moves the same reader, or if"
+            + " the appends at the position are gone. 'replog stream reset' changes a position."
+      })
   static final class Follow extends ReadCommand {
     @Option(
         names = "--reader",

@@ -57,7 +57,23 @@ public final class StreamCommand extends ReplogCommand {
             + " or delete");
   }
 
-  @Command(name = "create", description = "Creates a stream, unless it exists like this already.")
+  @Command(
+      name = "create",
+      description = "Creates a stream, unless it exists like this already.",
+      footer = {
+        "",
+        "An append can stay longer than --max-age: by up to 10 %% of the cap, plus 15 s. Each"
+            + " restart of the master and each takeover can add 1 %% of the cap, plus 25 s. A wrong"
+            + " wall clock drops no append early, and the time of an outage does not count.",
+        "",
+        "If compaction has yet to begin, a request with a cap waits up to 10 s for it, and"
+            + " then gets 503 with the cause.",
+        "",
+        "If a stream has only a cap on bytes, a node must search older entries to find the"
+            + " first remaining append. While the files with these entries are unavailable, a read"
+            + " from the beginning gets 503. Reads of the last appends, or from a later offset,"
+            + " still work."
+      })
   static final class Create extends OneStreamCommand {
     /** The names are those of the header {@code Replog-Retention}. */
     enum Retention {
@@ -153,7 +169,13 @@ public final class StreamCommand extends ReplogCommand {
 
   @Command(
       name = "cut",
-      description = "Makes a stream forget everything before an offset. Needs compaction.")
+      description = "Makes a stream forget everything before an offset. Needs compaction.",
+      footer = {
+        "",
+        "A cut works on a closed stream too. It succeeds if the stream already begins later,"
+            + " and fails with 400 if the stream never had that offset. If compaction has yet to"
+            + " begin, a cut waits up to 10 s for it, and then gets 503 with the cause."
+      })
   static final class Cut extends OneStreamCommand {
     @Option(
         names = "--offset",

@@ -127,29 +127,16 @@ final class RequestRouter implements Exchange.Router {
       return Exchange.answered(request, preflight);
     }
     try {
-      Exchange inFront = beginInFront(request, route, caller);
-      return inFront != null
-          ? inFront
-          : new FrameworkExchange(request, route, connection, collector(request, route, caller));
+      return switch (route.handler()) {
+        case APPEND_ENDPOINT -> appends.begin(request, route, caller, connection);
+        case READ_EXCHANGE -> ReadExchange.begin(request, route, authenticator, reads, connection);
+        case READ_INDEX -> confirmations.begin(request, route, caller, connection);
+        case CONTROLLER, REPLICATION ->
+            new FrameworkExchange(request, route, connection, collector(request, route, caller));
+      };
     } catch (ProblemException rejection) {
       return Exchange.answered(request, rejection.problem().response());
     }
-  }
-
-  /** Returns null if the framework gets the request. */
-  private @Nullable Exchange beginInFront(HttpRequest request, Route route, Caller caller) {
-    return switch (route.handler()) {
-      case APPEND_ENDPOINT -> appends.begin(request, route, caller, connection);
-      case READ_EXCHANGE ->
-          authenticator.allowsOnStreams(caller, route)
-              ? ReadExchange.begin(request, caller, reads, connection)
-              : null;
-      case READ_INDEX ->
-          confirmations.serves(request, route) && authenticator.allows(caller, route.permission())
-              ? confirmations.begin(request, route, connection)
-              : null;
-      case CONTROLLER, REPLICATION -> null;
-    };
   }
 
   /** Returns null if the body gets no memory. Operators and nodes may send a body to any path. */

@@ -10,6 +10,7 @@ import io.netty.handler.codec.http.DefaultHttpResponse;
 import io.netty.handler.codec.http.EmptyHttpHeaders;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
+import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
@@ -47,6 +48,7 @@ public abstract class Exchange {
 
   private static final Logger LOG = LoggerFactory.getLogger(Exchange.class);
   private static final int MS_PER_SECOND = 1000;
+  private static final byte[] NO_BODY = {};
   private static volatile AsciiString date = AsciiString.EMPTY_STRING;
   private static volatile long dateSecond;
 
@@ -70,6 +72,7 @@ public abstract class Exchange {
   final long beganNanos = System.nanoTime();
   private final HttpVersion version;
   private final boolean keepAlive;
+  private final boolean isHead;
   private final boolean isOfStream;
   private Label label = Label.OTHER;
   private ConnectionLimit.Use use = ConnectionLimit.Use.IDLE;
@@ -87,6 +90,7 @@ public abstract class Exchange {
             ? HttpVersion.HTTP_1_0
             : HttpVersion.HTTP_1_1;
     this.keepAlive = version.isKeepAliveDefault() && HttpUtil.isKeepAlive(request);
+    this.isHead = request.method().equals(HttpMethod.HEAD);
     // anywhere in the target, so that no spelling of a path shows a stream without a sandbox
     this.isOfStream =
         request.uri().contains(StreamPath.PREFIX) || request.uri().contains(StreamPath.LIFETIMES);
@@ -230,8 +234,8 @@ public abstract class Exchange {
       body.pieces().subscribe(stream);
       return false;
     }
-    byte[] body = Objects.requireNonNullElse((byte[]) response.body(), new byte[0]);
-    if (!head.getNettyHttpStatus().equals(HttpResponseStatus.NOT_MODIFIED)) {
+    byte[] body = isHead ? NO_BODY : Objects.requireNonNullElse((byte[]) response.body(), NO_BODY);
+    if (!isHead && !head.getNettyHttpStatus().equals(HttpResponseStatus.NOT_MODIFIED)) {
       headers.setInt(HttpHeaderNames.CONTENT_LENGTH, body.length);
     }
     handler()

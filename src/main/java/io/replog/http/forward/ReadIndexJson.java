@@ -1,6 +1,10 @@
 package io.replog.http.forward;
 
+import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpResponse;
+import io.micronaut.http.MediaType;
+import io.netty.handler.codec.http.DefaultHttpHeaders;
+import io.netty.handler.codec.http.HttpMethod;
 import io.replog.http.problem.Json;
 import io.replog.http.request.StrictJsonReader;
 import io.replog.json.JsonFactories;
@@ -26,6 +30,13 @@ public final class ReadIndexJson {
   private static final String HASH = "hash";
 
   private ReadIndexJson() {}
+
+  /** Returns a node's request in the form in which a standby forwards it. */
+  public static ForwardedRequest forwarded(Request request) {
+    var headers =
+        new DefaultHttpHeaders().set(HttpHeaders.CONTENT_TYPE, MediaType.APPLICATION_JSON);
+    return new ForwardedRequest(HttpMethod.POST, PATH, headers, write(request), null, false);
+  }
 
   static byte[] write(Request request) {
     return Json.bytes(

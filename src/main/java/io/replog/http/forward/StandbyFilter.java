@@ -63,10 +63,8 @@ public final class StandbyFilter {
    * knows the active master, and may forward the request.
    */
   public @Nullable CompletableFuture<HttpResponse<?>> forward(HttpRequest<?> request) {
-    ClusterView.Active active = node.cluster().active();
-    if (node.role() != NodeRole.STANDBY
-        || active == null
-        || Forwarder.isForwarded(request.getHeaders())) {
+    String active = activeMasterFor(request.getHeaders());
+    if (active == null) {
       return null;
     }
     ClientConnection connection = ClientConnection.of(request);
@@ -80,8 +78,16 @@ public final class StandbyFilter {
             timeout(request),
             false);
     return forwarded.hasShortHead()
-        ? forwarder.forward(active.url(), forwarded, connection.caller(), connection)
+        ? forwarder.forward(active, forwarded, connection.caller(), connection)
         : null;
+  }
+
+  /** Returns the URL to which this node may forward a request with these headers, or null. */
+  public @Nullable String activeMasterFor(HttpHeaders headers) {
+    ClusterView.Active active = node.cluster().active();
+    return node.role() != NodeRole.STANDBY || active == null || Forwarder.isForwarded(headers)
+        ? null
+        : active.url();
   }
 
   private static @Nullable Duration timeout(HttpRequest<?> request) {

@@ -19,6 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 
 /** Collects request bodies within the {@link MemoryBudget}, and parses them for the controllers. */
 @Singleton
@@ -60,14 +61,24 @@ public final class RequestBody {
    * @return the parsed body; fails with a {@link ProblemException} if the body is rejected
    */
   public <T> CompletableFuture<T> json(ServerHttpRequest<?> request, Function<byte[], T> parser) {
-    ContentType type = ContentType.of(request.getHeaders().get(HttpHeaderNames.CONTENT_TYPE));
-    if (!type.name().equals(MediaType.APPLICATION_JSON) && !type.isUnspecified()) {
-      throw type.unsupported(MediaType.APPLICATION_JSON);
-    }
+    ContentType type = jsonType(request.getHeaders().get(HttpHeaderNames.CONTENT_TYPE));
     byte[] body = ((AvailableByteBody) request.byteBody()).toByteArray();
     Executor thread =
         body.length < BodyCollector.MIN_BYTES_FOR_READER_THREAD ? Runnable::run : readers;
     return CompletableFuture.supplyAsync(() -> parser.apply(type.toUtf8(body)), thread);
+  }
+
+  /**
+   * Parses the {@code Content-Type} of a body that must be JSON.
+   *
+   * @throws ProblemException 415
+   */
+  public static ContentType jsonType(@Nullable String header) {
+    ContentType type = ContentType.of(header);
+    if (!type.name().equals(MediaType.APPLICATION_JSON) && !type.isUnspecified()) {
+      throw type.unsupported(MediaType.APPLICATION_JSON);
+    }
+    return type;
   }
 
   /**

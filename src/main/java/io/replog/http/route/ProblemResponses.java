@@ -10,7 +10,6 @@ import io.micronaut.http.server.exceptions.response.ErrorContext;
 import io.micronaut.http.server.exceptions.response.ErrorResponseProcessor;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
-import io.replog.http.route.Route.Handler;
 import jakarta.inject.Singleton;
 import java.util.Arrays;
 import java.util.List;
@@ -20,15 +19,14 @@ import java.util.stream.Collectors;
 @Singleton
 final class ProblemResponses implements ErrorResponseProcessor<byte[]> {
   private static final int FIRST_SERVER_ERROR = 500;
-  private static final int MAX_SHOWN_PATH = 80;
 
   @Override
   @SuppressWarnings("unchecked")
   public MutableHttpResponse<byte[]> processResponse(
       ErrorContext context, MutableHttpResponse<?> response) {
-    // the framework does not know the routes of AppendEndpoint
+    // the framework does not know the routes that are served in front of it
     List<Route> routes = RouteLookup.ofPath(context.getRequest().getPath());
-    long unknown = routes.stream().filter(row -> row.handler() == Handler.APPEND_ENDPOINT).count();
+    long unknown = routes.stream().filter(row -> !row.handler().isController()).count();
     if (response.code() == HttpStatus.NOT_FOUND.getCode()
         && unknown > 0
         && unknown == routes.size()) {
@@ -61,10 +59,6 @@ final class ProblemResponses implements ErrorResponseProcessor<byte[]> {
         .orElse(Kind.OTHER_ERROR);
   }
 
-  private static String abbreviate(String path) {
-    return path.length() <= MAX_SHOWN_PATH ? path : path.substring(0, MAX_SHOWN_PATH) + "...";
-  }
-
   /** Returns the error messages of a client error. Server errors are only logged. */
   private static String detail(ErrorContext context, HttpStatus status) {
     if (status.getCode() >= FIRST_SERVER_ERROR) {
@@ -72,15 +66,10 @@ final class ProblemResponses implements ErrorResponseProcessor<byte[]> {
     }
     String path = context.getRequest().getPath();
     if (status == HttpStatus.NOT_FOUND) {
-      return "there is no %s; supported are %s"
-          .formatted(abbreviate(path), SupportedRequests.insteadOf(path));
+      return SupportedRequests.missing(path);
     }
     if (status == HttpStatus.METHOD_NOT_ALLOWED) {
-      return "%s %s is not supported; supported are %s"
-          .formatted(
-              context.getRequest().getMethodName(),
-              abbreviate(path),
-              SupportedRequests.insteadOf(path));
+      return SupportedRequests.unsupported(context.getRequest().getMethodName(), path);
     }
     String messages =
         context.getErrors().stream().map(Error::getMessage).collect(Collectors.joining("; "));

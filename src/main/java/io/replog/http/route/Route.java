@@ -34,12 +34,17 @@ public record Route(
     CONTROLLER,
     /** A controller that gets the body of a replication stream in parts. */
     REPLICATION,
-    /** {@code AppendEndpoint}. Micronaut does not know the route. */
+    /** {@code AppendEndpoint}. */
     APPEND_ENDPOINT,
-    /** {@code ReadExchange} for the usual requests, and a controller for the others. */
+    /** {@code ReadExchange}. */
     READ_EXCHANGE,
-    /** {@code ReadIndexEndpoint} for the usual requests, and a controller for the others. */
-    READ_INDEX
+    /** {@code ReadIndexEndpoint}. */
+    READ_INDEX;
+
+    /** Returns whether Micronaut knows the route. The other handlers answer in front of it. */
+    public boolean isController() {
+      return this == CONTROLLER || this == REPLICATION;
+    }
   }
 
   /** What a route allows a token that reaches only some streams. */

@@ -37,9 +37,8 @@ public final class RouteLookup {
     if (route != null) {
       return route;
     }
-    // the controllers also serve a target with any other scheme, or with a fragment
-    String target = ANY_HOST.matcher(request.uri()).replaceFirst("/");
-    String path = QUERY_OR_FRAGMENT.matcher(target).replaceFirst("");
+    // all handlers but that of writes also serve a target with any other scheme, or with a fragment
+    String path = QUERY_OR_FRAGMENT.matcher(withoutAnyHost(request.uri())).replaceFirst("");
     route = find(request, path);
     if (route != null && route.handler() != Handler.APPEND_ENDPOINT) {
       return route;
@@ -78,6 +77,11 @@ public final class RouteLookup {
   public static String path(HttpRequest request) {
     String target = withoutHost(request.uri());
     return target.substring(0, pathLength(target));
+  }
+
+  /** Returns a target from its path on, also if it is a whole URL with any scheme. */
+  public static String withoutAnyHost(String target) {
+    return target.startsWith("/") ? target : ANY_HOST.matcher(target).replaceFirst("/");
   }
 
   private static @Nullable Route find(HttpRequest request, String target) {

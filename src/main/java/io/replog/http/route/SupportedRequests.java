@@ -18,12 +18,13 @@ import java.util.function.Predicate;
  * ProblemResponses} lists them in 404 and 405 responses. The names and summaries come from {@code
  * openapi.yml}, which a test compares with the routes of the server.
  */
-final class SupportedRequests {
+public final class SupportedRequests {
   private static final String DESCRIPTION = "/openapi.yml";
   private static final Set<String> METHODS = Set.of("get", "post", "put", "delete");
   private static final String SUMMARY = "summary: ";
   private static final String MESSAGES = "/messages";
   private static final int MIN_COMMON_LENGTH = 3;
+  private static final int MAX_SHOWN_PATH = 80;
 
   /** Read at the first unsupported request. */
   private static final List<Supported> ALL = read();
@@ -62,11 +63,26 @@ final class SupportedRequests {
     }
   }
 
+  /** Returns the detail of a 404 for a path that the API does not have. */
+  public static String missing(String path) {
+    return "there is no %s; supported are %s".formatted(abbreviate(path), insteadOf(path));
+  }
+
+  /** Returns the detail of a 405. */
+  static String unsupported(String method, String path) {
+    return "%s %s is not supported; supported are %s"
+        .formatted(method, abbreviate(path), insteadOf(path));
+  }
+
+  private static String abbreviate(String path) {
+    return path.length() <= MAX_SHOWN_PATH ? path : path.substring(0, MAX_SHOWN_PATH) + "...";
+  }
+
   /**
    * Returns the supported requests for a path. If there are none, returns those for similar paths,
    * otherwise those that append and read.
    */
-  static String insteadOf(String path) {
+  private static String insteadOf(String path) {
     List<Supported> found = find(request -> request.matches(path));
     if (found.isEmpty()) {
       found = find(request -> request.resembles(path));

@@ -1,18 +1,24 @@
 package io.replog.http.stream;
 
 import io.micronaut.http.MutableHttpResponse;
-import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
+import io.netty.handler.codec.http.QueryStringDecoder;
+import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.connection.Exchange;
+import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.request.StreamPath;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.route.Route;
+import io.replog.http.route.RouteLookup;
+import io.replog.http.route.SupportedRequests;
 import io.replog.trust.Caller;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@code GET} of a stream in front of the framework, whose routing costs more than a cached read.
- * The framework still gets {@code HEAD}, unusual forms of the target, and every caller to reject.
+ * A {@code GET} or {@code HEAD} of a stream in front of the framework, whose routing costs more
+ * than a cached read.
  */
 public final class ReadExchange extends Exchange {
   private final StreamReads reads;
@@ -28,22 +34,28 @@ public final class ReadExchange extends Exchange {
   }
 
   /**
-   * Begins the read of a caller who may read streams.
+   * Begins a read, or rejects a caller who may not read this stream.
    *
-   * @return null if the request is no valid {@code GET}, or if the caller does not reach this
-   *     stream
+   * @throws ProblemException if the name or the query is not valid
    */
-  public static @Nullable Exchange begin(
-      HttpRequest head, Caller caller, StreamReads reads, ClientConnection client) {
-    if (!head.method().equals(HttpMethod.GET)) {
-      return null;
+  public static Exchange begin(
+      HttpRequest head,
+      Route route,
+      RequestAuthenticator authenticator,
+      StreamReads reads,
+      ClientConnection client) {
+    var target = new QueryStringDecoder(RouteLookup.withoutAnyHost(head.uri()));
+    if (target.rawPath().equals(StreamPath.PREFIX)) {
+      throw new ProblemException(Problem.notFound(SupportedRequests.missing(StreamPath.PREFIX)));
     }
-    try {
-      StreamQuery query = StreamQuery.of(head);
-      return caller.reaches(query.name()) ? new ReadExchange(head, reads, query, client) : null;
-    } catch (ProblemException invalid) {
-      return null; // the framework reports it, after it has checked the caller
+    Caller caller = client.caller();
+    if (authenticator.allowsOnStreams(caller, route)) {
+      String name = StreamPath.name(target.rawPath());
+      if (caller.reaches(name)) {
+        return new ReadExchange(head, reads, StreamQuery.of(name, target, head), client);
+      }
     }
+    return Exchange.answered(head, authenticator.denial(caller, route.permission()));
   }
 
   @Override

@@ -11,7 +11,6 @@ import io.replog.core.stream.Receipt;
 import io.replog.http.follow.EventSourceRetry;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.QueryParameters;
-import io.replog.http.request.StreamPath;
 import io.replog.http.response.GzipChunks;
 import java.time.Instant;
 import java.util.List;
@@ -53,9 +52,7 @@ record StreamQuery(
     EVENTS
   }
 
-  static StreamQuery of(HttpRequest head) {
-    QueryStringDecoder target = new QueryStringDecoder(head.uri());
-    String name = StreamPath.name(target.rawPath());
+  static StreamQuery of(String name, QueryStringDecoder target, HttpRequest head) {
     if (head.method().equals(HttpMethod.HEAD)) {
       return new StreamQuery(name, Mode.METADATA, Start.NOW, 0, false, 0, null, head);
     }

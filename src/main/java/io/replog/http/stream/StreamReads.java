@@ -1,13 +1,10 @@
 package io.replog.http.stream;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.MutableHttpResponse;
-import io.netty.handler.codec.http.HttpRequest;
 import io.replog.history.ReadExecutor;
 import io.replog.http.follow.TailStreams;
-import io.replog.http.problem.ProblemException;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.MemoryBudget;
 import io.replog.http.response.OpenResponses;
@@ -22,7 +19,7 @@ import jakarta.inject.Named;
 import jakarta.inject.Singleton;
 import java.util.concurrent.CompletableFuture;
 
-/** Begins the reads of streams on a node, and has what they share. */
+/** Has what the reads of streams on a node share. */
 @Singleton
 public record StreamReads(
     Node node,
@@ -35,20 +32,6 @@ public record StreamReads(
     MemoryBudget memory,
     OpenResponses openResponses,
     @Named(ReaderThreads.READERS) ReadExecutor readers) {
-
-  /**
-   * Answers a {@code GET} or {@code HEAD} whose caller may read the stream. On the event loop only.
-   *
-   * @return never fails. The body is a byte array, a {@link StreamBody} or null
-   */
-  public CompletableFuture<MutableHttpResponse<?>> serve(
-      HttpRequest head, ClientConnection client) {
-    try {
-      return new StreamRead(this, StreamQuery.of(head), client).start();
-    } catch (ProblemException invalid) {
-      return completedFuture(invalid.problem().response());
-    }
-  }
 
   public PageLoader loader(ClientConnection client) {
     return loader(client, false);

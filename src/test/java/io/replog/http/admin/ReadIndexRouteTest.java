@@ -1,13 +1,18 @@
 package io.replog.http.admin;
 
+import static java.nio.charset.StandardCharsets.UTF_16;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.replog.core.Membership;
+import io.replog.core.NodeRole;
 import io.replog.http.harness.Api;
 import io.replog.http.harness.ApiDocument;
+import io.replog.http.harness.FakeNode;
 import io.replog.http.harness.ScriptedStreams;
 import io.replog.http.response.MemoryBudget;
+import io.replog.node.api.ClusterView;
 import io.replog.node.api.MasterApi;
 import io.replog.node.api.MasterApi.ReadPermit;
 import java.io.IOException;
@@ -42,39 +47,50 @@ class ReadIndexRouteTest {
     assertThat(api.post("/read-index", "{}").problem()).isEqualTo("not-master");
   }
 
-  /** Only the framework takes a media type with a parameter. */
   @Test
-  void theShortWayAnswersLikeTheFramework() {
+  void aRequestMustBeJsonWithoutParameters() {
     streams.create("s", "text/plain");
-    for (String body : List.of("{\"committed\":1}", "{}", "", "{", "[]", "{\"x\":1}", "{}{}")) {
-      assertSameAnswers(body);
+    for (String body : List.of("", "{", "[]", "{\"x\":1}", "{}{}")) {
+      assertThat(api.post("/read-index", body).problem()).as(body).isEqualTo("invalid-request");
     }
-    for (ReadPermit refusal :
-        List.of(
-            new ReadPermit.NoQuorum(2, 1),
-            new ReadPermit.Overloaded(),
-            new MasterApi.NotMaster(null))) {
-      api.node.permit = refusal;
-      assertThat(assertSameAnswers("{}")).isIn(421, 503);
-    }
-  }
-
-  private int assertSameAnswers(String body) {
-    byte[] bytes = body.getBytes(UTF_8);
-    Api.Answer direct = api.post("/read-index", "application/json", bytes);
-    Api.Answer routed = api.post("/read-index", "application/json;charset=utf-8", bytes);
-    assertThat(direct.status()).as(body).isEqualTo(routed.status());
-    assertThat(direct.body()).isEqualTo(routed.body());
-    for (String header : List.of("Content-Type", "Cache-Control", "Retry-After", "Connection")) {
-      assertThat(direct.response().headers().allValues(header))
-          .as("%s for %s", header, body)
-          .isEqualTo(routed.response().headers().allValues(header));
-    }
-    return direct.status();
+    assertThat(api.post("/read-index?x=1", "{}").body()).contains("unknown parameter");
+    assertThat(api.post("/read-index", "text/csv", "{}".getBytes(UTF_8)).status()).isEqualTo(415);
+    byte[] wide = "{}".getBytes(UTF_16);
+    assertThat(api.post("/read-index", "application/json;charset=utf-16", wide).body())
+        .isEqualTo("{\"committed\":1}");
   }
 
   @Test
-  void theShortWayKeepsItsConnectionAndTheOrderOfItsResponses() throws IOException {
+  void aMasterThatCannotConfirmSaysWhy() {
+    api.node.permit = new ReadPermit.NoQuorum(2, 1);
+    assertThat(api.post("/read-index", "{}").problem()).isEqualTo("no-quorum");
+    api.node.permit = new ReadPermit.Overloaded();
+    assertThat(api.post("/read-index", "{}").problem()).isEqualTo("overloaded");
+  }
+
+  @Test
+  void aStandbyForwardsARequestOnce() {
+    streams.create("s", "text/plain");
+    String url = "http://127.0.0.1:" + api.port();
+    var active = new ClusterView.Active("master-1", url);
+    String body = "{\"committed\":1,\"renew\":[\"s\"]}";
+    try (Api standby = Api.start()) {
+      standby.node.view =
+          FakeNode.view(NodeRole.STANDBY, null, active, null, Membership.FOUNDING, List.of());
+      standby.node.permit = new MasterApi.NotMaster(url);
+
+      Api.Answer answer = standby.post("/read-index", body);
+      assertThat(answer.header("Replog-Forwarded-By")).isEqualTo("master-0");
+      assertThat(answer.json())
+          .isEqualTo(Map.of("committed", 1, "hash", api.node.log().lastHash().toString()));
+      assertThat(streams.renewed).containsExactly("s");
+      assertThat(standby.post("/read-index", body, "Replog-Forwarded-By", "master-7").problem())
+          .isEqualTo("not-master");
+    }
+  }
+
+  @Test
+  void theRouteKeepsItsConnectionAndTheOrderOfItsResponses() throws IOException {
     String request =
         """
         POST /read-index HTTP/1.1\r

@@ -13,7 +13,6 @@ import io.replog.cli.cluster.TemporaryDirectory;
 import io.replog.config.HttpLimits;
 import io.replog.http.access.AccessSettings;
 import io.replog.http.request.StreamPath;
-import io.replog.http.route.Route.Handler;
 import io.replog.http.route.RouteTable;
 import io.replog.http.settings.AllowedHosts;
 import io.replog.http.settings.ProxyTimeouts;
@@ -196,7 +195,7 @@ public final class Api implements AutoCloseable {
   public Set<String> routes() {
     return Stream.concat(
             RouteTable.ROUTES.stream()
-                .filter(route -> route.handler() == Handler.APPEND_ENDPOINT)
+                .filter(route -> !route.handler().isController())
                 .map(route -> route.method() + " " + route.path()),
             controllerRoutes())
         .collect(Collectors.toSet());

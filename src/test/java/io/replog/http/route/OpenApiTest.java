@@ -14,7 +14,6 @@ import io.replog.http.harness.ApiDocument;
 import io.replog.http.harness.FakeNode;
 import io.replog.http.harness.FakeNodeContext;
 import io.replog.http.problem.Problem;
-import io.replog.http.route.Route.Handler;
 import io.replog.node.api.ClusterView;
 import io.swagger.v3.oas.models.Operation;
 import io.swagger.v3.oas.models.PathItem;
@@ -69,10 +68,10 @@ class OpenApiTest {
   }
 
   @Test
-  void theTableHasARowForEachControllerAndNoOtherButForAppends() {
+  void eachControllerHasARowAndNoOtherHandlerHasAController() {
     assertThat(
             RouteTable.ROUTES.stream()
-                .filter(route -> route.handler() != Handler.APPEND_ENDPOINT)
+                .filter(route -> route.handler().isController())
                 .map(route -> route.method() + " " + route.path()))
         .as("a new route needs a row in RouteTable")
         .hasSameElementsAs(api.controllerRoutes().toList());

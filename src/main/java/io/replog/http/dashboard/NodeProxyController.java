@@ -28,6 +28,7 @@ import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.Faults;
 import java.net.URLEncoder;
 import java.util.List;
+import java.util.StringJoiner;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -100,11 +101,17 @@ final class NodeProxyController {
 
   @Get("/v1/pools/{reader:.*}")
   CompletableFuture<HttpResponse<?>> pool(HttpRequest<?> request, @PathVariable String id) {
-    QueryParameters.of(request, List.of("prefix"));
+    List<String> names = List.of("prefix", "state", "after");
+    QueryParameters.of(request, names);
     String reader = StreamPath.claimant(POOL, relayedPath(request));
     // QueryParameters takes an empty prefix, which stands for all streams, for no value
-    String prefix = request.getParameters().get("prefix");
-    String query = prefix == null ? "" : "?prefix=" + URLEncoder.encode(prefix, UTF_8);
+    StringJoiner query = new StringJoiner("&", "?", "").setEmptyValue("");
+    for (String name : names) {
+      String value = request.getParameters().get(name);
+      if (value != null) {
+        query.add(name + "=" + URLEncoder.encode(value, UTF_8));
+      }
+    }
     return proxy.get(request, id, POOL + StreamName.toPath(reader) + query, 0);
   }
 

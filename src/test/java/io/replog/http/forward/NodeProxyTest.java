@@ -179,7 +179,10 @@ class NodeProxyTest {
     try (StubNode master = new StubNode()) {
       here.node.view = knowing(master.url().toString());
       List<String> reads =
-          List.of("/v1/pools", "/v1/pools/a%20b?prefix=", "/v1/pools/r?prefix=a%26b%2B%2F");
+          List.of(
+              "/v1/pools",
+              "/v1/pools/a%20b?prefix=",
+              "/v1/pools/r?prefix=a%26b%2B%2F&state=deferred&after=a%26c");
       for (String path : reads) {
         master.answers(200, "application/json", "{}");
         assertThat(here.get("/nodes/secondary-0" + path).status()).as(path).isEqualTo(200);

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  * The result of one survey, and of the step that followed from it.
  *
  * @param next the new catalog, which is durable with its files; null without a step
- * @param newestDeadBytes those of the spared segments, if a third of them is dead; otherwise 0
+ * @param newestDeadBytes those of the spared segments, if a third of them is dead and that is worth
+ *     an erasure; otherwise 0
  * @param isFinal whether another round in the same situation would find nothing either
  */
 record Round(
@@ -53,8 +54,11 @@ record Round(
                 Stream.of(survey.tail()))
             .toList();
     long sparedDead = spared.stream().mapToLong(Survey.Stretch::deadBytes).sum();
-    long newest =
-        3 * sparedDead >= spared.stream().mapToLong(Survey.Stretch::bytes).sum() ? sparedDead : 0;
+    // an erasure leaves a few dead entries of its own
+    boolean isWorthErasing =
+        sparedDead >= log.segmentBytes() / 64
+            && 3 * sparedDead >= spared.stream().mapToLong(Survey.Stretch::bytes).sum();
+    long newest = isWorthErasing ? sparedDead : 0;
     Step step = plan.step();
     try {
       Hash next =

@@ -7,6 +7,7 @@ import io.replog.node.api.StorageApi.Reason;
 import io.replog.node.local.StreamHold.Need;
 import io.replog.replication.PeerMessage.DiskReport;
 import java.util.List;
+import java.util.Locale;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -161,7 +162,7 @@ public sealed interface Obstacle {
           ("compaction leaves the newest segments alone, which have %s of dead data. It frees that"
                + " data once %s of newer entries follow its segment, or a disk runs low, so nothing"
                + " needs doing; to remove it now, run 'replog erase'")
-              .formatted(mebibytes(dead), mebibytes(spared));
+              .formatted(size(dead), size(spared));
       case Window(long dead, long key, NodeSettings.Appends window) ->
           ("the deduplication window keeps message %d, and %s of dead data behind it. Compaction"
                + " frees that data once %s or %d entries follow the message, or an entry that is %d"
@@ -169,8 +170,8 @@ public sealed interface Obstacle {
                + " replog.deduplication-window.bytes")
               .formatted(
                   key,
-                  mebibytes(dead),
-                  mebibytes(window.deduplicationBytes()),
+                  size(dead),
+                  size(window.deduplicationBytes()),
                   window.deduplicationEntries(),
                   window.deduplicationAge().toSeconds());
       case Unfenced(String node, String problem) ->
@@ -240,8 +241,10 @@ public sealed interface Obstacle {
     };
   }
 
-  private static String mebibytes(long bytes) {
-    return Math.ceilDiv(bytes, 1 << 20) + " MiB";
+  private static String size(long bytes) {
+    return bytes < 1 << 20
+        ? String.format(Locale.ROOT, "%.1f KiB", bytes / 1024.0)
+        : String.format(Locale.ROOT, "%.1f MiB", bytes / (1024.0 * 1024));
   }
 
   private static String explain(String what, @Nullable String problem) {

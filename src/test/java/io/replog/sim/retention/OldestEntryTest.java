@@ -67,6 +67,22 @@ class OldestEntryTest {
     write(new StreamWrite.Delete("brief"));
     assertHeld(Reason.LIVE_DATA, false, "or a disk runs low, so nothing needs doing", "erase");
     assertThat(master.node().compaction().progress().deadBytes()).isBetween(1200L, 2000L);
+    assertThat(oldest().heldBy()).containsPattern("which have 1\\.\\d KiB of dead data");
+  }
+
+  @Test
+  void aFewDeadBytesAreNoReasonForAnErasure() {
+    start(null, 1);
+    master.kill();
+    master.setCompaction(CompactionMode.WITH_STREAMS);
+    master.setSegmentBytes(1 << 17);
+    run.converge();
+    write(new StreamWrite.Create("brief", false, "x".repeat(1200), false, null, null, false));
+    run.pass(THREE_ROUNDS);
+    write(new StreamWrite.Delete("brief"));
+
+    assertHeld(Reason.LIVE_DATA, false, "too little dead data", "delete or cut streams");
+    assertThat(master.node().compaction().progress().deadBytes()).isGreaterThan(1200L);
   }
 
   @Test

@@ -283,6 +283,38 @@ class StatusTest {
   }
 
   @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          disk full        | DISK_SPACE   | m   | The disk of m is full | full by an injected fault | true
+          disk full        | DISK_SPACE   | m,s | The disks are full    | full by an injected fault | false
+          disk full        | DISK_SPACE   | m   | Kubernetes may evict  | 9 MiB free                | false
+          100 % errors     | DISK_SPACE   | m   | The disk of m is full | no space left             | false
+          fsync delay 9 ms | NODE_SICK    | m   | m: disk stalled       | an fsync runs             | true
+          fsync delay 9 ms | NODE_SICK    | m   | m: disk failed        | an I/O error              | false
+          delay 9 ms       | NODE_SICK    | m   | m: disk slow          | fsyncs take 900 ms        | false
+          cut off from s   | NODE_SILENT  | m   | m does not answer     | silence                   | true
+          disk full        | NODE_SILENT  | m   | m does not answer     | silence                   | false
+          delay 9 ms       | APPENDS_WAIT | m   | 1 append has waited   | a delay                   | true
+          """)
+  void aFaultIsTheRemedyOnlyOfWhatItCanCause(
+      String fault, String kind, String nodes, String summary, String cause, boolean isRemedy) {
+    node.answers(
+        200,
+        JSON,
+        """
+        {"node":"m","role":"MASTER","storage":{"logBytes":0},"problems":[
+         {"kind":"FAULT_INJECTED","nodes":["m"],"summary":"m has an injected fault: %s","remedy":"end it"},
+         {"kind":"%s","nodes":["%s"],"summary":"%s","cause":"%s","remedy":"repair it"}]}\
+        """
+            .formatted(fault, kind, nodes.replace(",", "\",\""), summary, cause));
+    assertThat(replog("status")).isZero();
+    assertThat(out.toString())
+        .contains(isRemedy ? "Remedy: as for \"m has an injected fault" : "Remedy: repair it.");
+  }
+
+  @ParameterizedTest
   @CsvSource({"MASTER, m0, m1 does not answer", "STANDBY, m1, m0 cannot reach m1"})
   void aMasterBehindAFirewallIsAProblem(String role, String active, String summary) {
     node.answers(

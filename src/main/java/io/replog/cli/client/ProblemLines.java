@@ -12,7 +12,6 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
@@ -26,9 +25,29 @@ final class ProblemLines {
   private static final List<String> HOLDS_WITHOUT_MAJORITY =
       List.of("later entries are not committed", "the master has no majority");
 
-  /** The kinds that an injected fault of one of their nodes can cause. */
-  private static final Set<String> EFFECTS_OF_FAULTS =
-      Set.of("APPENDS_WAIT", "STORES_NOTHING", "NODE_SILENT", "NODE_SICK", "DISK_SPACE");
+  /**
+   * Says which injected faults can cause a problem.
+   *
+   * @param problem a pattern for the problem's kind, summary and cause
+   * @param faults a pattern for the summary of a node's faults
+   */
+  private record Effect(Pattern problem, Pattern faults) {
+    Effect(String problem, String faults) {
+      this(Pattern.compile(problem), Pattern.compile(faults));
+    }
+
+    boolean links(ClusterProblem fault, ClusterProblem one) {
+      return faults.matcher(fault.summary()).find()
+          && problem.matcher(one.kind() + " " + one.summary() + " " + one.cause()).find();
+    }
+  }
+
+  private static final List<Effect> EFFECTS_OF_FAULTS =
+      List.of(
+          new Effect("^(APPENDS_WAIT|STORES_NOTHING) ", "injected fault"),
+          new Effect("^(NODE_SILENT |NODE_SICK .*: slow)", "messages lost|cut off|fsync delay"),
+          new Effect("^NODE_SICK .*: disk (stalled|slow)", "fsync delay"),
+          new Effect("^DISK_SPACE .*injected fault", "disk full"));
 
   private final List<ClusterProblem> problems = new ArrayList<>();
   private final List<String> said = new ArrayList<>();
@@ -62,16 +81,21 @@ final class ProblemLines {
     problems.forEach(one -> said.add(one.cause() + "; " + one.remedy()));
   }
 
-  /** Gives a problem the remedy of an injected fault that may cause it, and names that fault. */
+  /**
+   * Names the injected faults that can cause a problem. The problem gets their remedy only if each
+   * of its nodes has such a fault.
+   */
   private ClusterProblem withFault(ClusterProblem one) {
     List<ClusterProblem> faults =
         problems.stream()
             .filter(other -> other.kind().equals("FAULT_INJECTED"))
             .filter(fault -> !Collections.disjoint(fault.nodes(), one.nodes()))
+            .filter(fault -> EFFECTS_OF_FAULTS.stream().anyMatch(each -> each.links(fault, one)))
             .toList();
-    if (faults.isEmpty() || !EFFECTS_OF_FAULTS.contains(one.kind())) {
+    if (faults.isEmpty()) {
       return one;
     }
+    ClusterProblem remedied = faults.size() == one.nodes().size() ? faults.getFirst() : one;
     return new ClusterProblem(
         one.kind(),
         one.isCritical(),
@@ -79,8 +103,8 @@ final class ProblemLines {
         one.summary(),
         one.cause()
             + faults.stream().map(fault -> "; " + fault.summary()).collect(Collectors.joining()),
-        faults.getFirst().remedy(),
-        faults.getFirst().runbook());
+        remedied.remedy(),
+        remedied.runbook());
   }
 
   private static boolean covers(ClusterProblem one, ClusterProblem other) {

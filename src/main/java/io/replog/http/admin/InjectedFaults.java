@@ -46,6 +46,7 @@ record InjectedFaults(boolean areEnabled, Faults now, Faults initial) {
     return now.dropRate() > 0 || nodes.stream().anyMatch(now.partitionedFrom()::contains);
   }
 
+  /** {@code ProblemLines} and the dashboard's stuck.js recognize the faults by these words. */
   private List<String> names() {
     List<String> names = new ArrayList<>();
     if (hasDelay()) {

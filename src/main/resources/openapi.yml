@@ -2895,6 +2895,11 @@ components:
               view: {type: string, description: The view of the dashboard that has the details, example: replication}
               runbook: {type: string, description: The path of the manual's section with the steps}
         delayMs: {type: integer, format: int64, description: "The artificial delay of this node, from its settings or from a fault. Absent without one"}
+        startDelayMs: {type: integer, format: int64, description: "The delay in this node's settings, to which DELETE /faults returns. Absent without one"}
+        missingRoles:
+          type: array
+          description: Which of the roles append and operate the request's token lacks. Absent if it has both, or needs none
+          items: {type: string, example: operate}
         nearLimits:
           type: array
           description: The limits of which this node uses over 80 %. Absent if there are none

@@ -85,6 +85,7 @@ async function send({ message, key, w, j, timeoutMs }) {
   const attempt = {
     number: ++number, message, key, w, j, timeoutMs,
     began: performance.now(), state: 'waiting', sequence: null, status: null, took: null, why: null, rolledBack: false, stop: new AbortController(),
+    isRepetition: false,
   };
   attempts.unshift(attempt);
   while (attempts.length > KEPT && attempts.at(-1).state !== 'waiting') attempts.pop();
@@ -96,12 +97,14 @@ async function send({ message, key, w, j, timeoutMs }) {
   // the node reads the header as UTF-8, and fetch takes one character for each byte
   request.headers['Idempotency-Key'] = Array.from(new TextEncoder().encode(key), (byte) => String.fromCharCode(byte)).join('');
   try {
-    const { status, body } = await ask(null, 'messages', { ...request, signal: attempt.stop.signal });
+    const { status, headers, body } = await ask(null, 'messages', { ...request, signal: attempt.stop.signal });
     attempt.took = performance.now() - attempt.began;
     attempt.state = 'answered';
     attempt.status = status;
+    attempt.isRepetition = headers?.get('Idempotent-Replayed') === 'true';
     found(attempt, body);
-    say(status === 201 ? `entry ${body.sequence} answered after ${ms(attempt.took)}` : `entry ${body.sequence} is in the log; w was not met in time`);
+    if (attempt.isRepetition) say(`a repetition of entry ${body.sequence}; the master has appended nothing`);
+    else say(status === 201 ? `entry ${body.sequence} answered after ${ms(attempt.took)}` : `entry ${body.sequence} is in the log; w was not met in time`);
   } catch (refused) {
     attempt.took = performance.now() - attempt.began;
     attempt.state = refused.name === 'AbortError' ? 'left' : 'refused';
@@ -167,7 +170,9 @@ function answer(attempt) {
   const result = {
     waiting: () => [h('span', { class: 'warn' }, '◌ waits '), h('span', { 'data-live': '', class: 'live' }, ms(performance.now() - attempt.began)), ' ',
       h('button', { type: 'button', class: 'quiet', id: `stop-${attempt.number}`, 'data-stop': attempt.number }, 'Stop waiting')],
-    answered: () => attempt.status === 201 ? [h('span', { class: 'ok' }, '✓ 201'), ` after ${ms(attempt.took)}`] : [h('span', { class: 'warn' }, '! 202'), ' w not met in time'],
+    answered: () => attempt.status === 201
+      ? [h('span', { class: 'ok' }, '✓ 201'), attempt.isRepetition ? ' a repetition, no new entry' : ` after ${ms(attempt.took)}`]
+      : [h('span', { class: 'warn' }, '! 202'), attempt.isRepetition && ' a repetition,', ' w not met in time'],
     left: () => [h('span', { class: 'warn' }, 'no longer waiting')],
     refused: () => [h('span', { class: 'bad' }, `✕ ${attempt.status || 'no answer'}`), ` ${attempt.why}`],
     rolledBack: () => [h('span', { class: 'bad' }, '✕ lost'), attempt.status ? ` after the answer ${attempt.status}` : null],
@@ -197,12 +202,14 @@ function choices() {
 
 function availability() {
   const mayAppend = cluster.own && cluster.own.role !== 'SECONDARY';
-  for (const id of ['send', 'example']) byId(id).disabled = !mayAppend;
+  const lacksRole = cluster.own?.missingRoles?.includes('append') ?? false;
+  for (const control of byId('append').elements) control.disabled = lacksRole || (!mayAppend && control.localName === 'button');
   const hint = byId('append-hint');
-  hint.hidden = mayAppend || !cluster.own;
+  hint.hidden = (mayAppend && !lacksRole) || !cluster.own;
   if (hint.hidden) return;
   const active = cluster.own.active;
-  show(hint, 'This node copies and does not take appends. ', active ? h('a', linkTo(active), `Open ${active.node}`) : 'No master is known now.');
+  if (mayAppend) show(hint, 'Appends need a token with the role append. Press Token to use another.');
+  else show(hint, 'This node copies and does not take appends. ', active ? h('a', linkTo(active), `Open ${active.node}`) : 'No master is known now.');
 }
 
 let accepts = false;

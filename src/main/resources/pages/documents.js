@@ -17,6 +17,8 @@
  * @property {Condition[]} conditions
  * @property {Problem[]} problems
  * @property {number} [delayMs]
+ * @property {number} [startDelayMs]
+ * @property {string[]} [missingRoles]
  * @property {{node: string}} [active]
  * @property {Compaction} [compaction]
  * @property {Archive} [archive]

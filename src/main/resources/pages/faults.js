@@ -1,21 +1,35 @@
 // Fault injection for every node. The panel is shown only if the node of this page enables faults.
 import { byId, h, say, show } from './dom.js';
-import { leader, nodes, onCluster } from './cluster.js';
+import { answers, cluster, leader, nodes, onCluster } from './cluster.js';
 import { mayChange } from './confirm.js';
 import { ask, isSelf, json, pause, seen } from './nodes.js';
+import { reports } from './storage.js';
 
 const SHARES = [0, 0.1, 0.3, 0.5, 1];
+const NEEDS_ROLE = 'Faults need a token with the role operate.';
 
 /** Node id -> its active faults, null if the node did not return them. */
 const inForce = new Map();
 let enabled = false;
 let changed = () => {};
+/** Node id -> the delay with which the node has started. The page keeps it, because it gets no report of a node that is cut off. */
+const startDelays = new Map();
+const roleNote = h('p', { class: 'warn', id: 'faults-role', hidden: true }, NEEDS_ROLE);
+
+const lacksRole = () => cluster.own?.missingRoles?.includes('operate') ?? false;
+
+/** The delay with which a node has started is a setting, and no fault. */
+function startDelayOf(id) {
+  const report = [cluster.own, ...answers(), reports.get(id)].find((one) => one?.node === id);
+  if (report) startDelays.set(id, report.startDelayMs);
+  return startDelays.get(id);
+}
 
 /** Names the active faults of a node; empty if there are none, or if the node did not return them. */
 export function activeFaults(id) {
   const { delayMs, drop, errorRate, partitionedFrom, diskFull, fsyncDelayMs } = inForce.get(id) ?? { partitionedFrom: [] };
   return [
-    delayMs > 0 && `delay ${delayMs / 1000} s`,
+    delayMs !== startDelayOf(id) && delayMs > 0 && `delay ${delayMs / 1000} s`,
     drop > 0 && `${Math.round(drop * 100)} % of messages lost`,
     errorRate > 0 && `${Math.round(errorRate * 100)} % errors`,
     partitionedFrom.length > 0 && `cut off${partitionedFrom.length === nodes().length - 1 ? '' : ` from ${partitionedFrom.join(', ')}`}`,
@@ -31,6 +45,7 @@ async function put(id, faults) {
     say(`faults of ${id} are in force`);
   } catch (refused) {
     say(`faults of ${id} not changed: ${refused.message}`);
+    fill(id, null);
     byId(`problem-${id}`)?.replaceChildren(refused.message);
     return;
   }
@@ -39,9 +54,8 @@ async function put(id, faults) {
 
 async function reset(id) {
   try {
-    // DELETE would restore the faults with which the node was started
-    const none = { delayMs: 0, errorRate: 0, drop: 0, partitionedFrom: [], diskFull: false };
-    inForce.set(id, (await ask(id, 'faults', json('PUT', none))).body);
+    await ask(id, 'faults', { method: 'DELETE' });
+    inForce.set(id, (await ask(id, 'faults')).body);
     say(`no faults on ${id} any more`);
   } catch (refused) {
     byId(`problem-${id}`)?.replaceChildren(refused.message);
@@ -64,19 +78,19 @@ function read(card) {
   };
 }
 
-/** Shows a node's active faults in its card. Leaves the focused field unchanged. */
-function fill(id) {
+/** Shows a node's active faults in its card. Leaves the field `edited` unchanged. */
+function fill(id, edited = document.activeElement) {
   drawQuick();
   changed();
   const card = byId('faults').querySelector(`[data-faults="${CSS.escape(id)}"]`);
   const faults = inForce.get(id);
   if (!card) return;
-  card.disabled = !faults;
+  drawState(card);
   if (!faults) return;
   byId(`problem-${id}`).replaceChildren();
   for (const name of ['delayMs', 'errorRate', 'errorPhase', 'drop', 'fsyncDelayMs']) {
     const field = card.querySelector(`[name=${name}]`);
-    if (field === document.activeElement) continue;
+    if (field === edited) continue;
     const value = String(faults[name] ?? 0);
     if (field.tagName === 'SELECT' && ![...field.options].some((option) => option.value === value)) {
       field.append(h('option', { value }, name === 'errorPhase' ? value : `${Math.round(faults[name] * 100)} %`));
@@ -85,9 +99,16 @@ function fill(id) {
   }
   card.querySelector('[name=diskFull]').checked = faults.diskFull;
   for (const box of card.querySelectorAll('[name=partitionedFrom]')) box.checked = faults.partitionedFrom.includes(box.value);
+}
+
+function drawState(card) {
+  const id = card.dataset.faults;
+  const faults = inForce.get(id);
+  card.disabled = !faults || lacksRole();
+  if (!faults) return;
   const active = activeFaults(id) !== '';
   card.classList.toggle('active', active);
-  card.querySelector('.fault-state').textContent = active ? '! in force' : 'none';
+  show(card.querySelector('.fault-state'), active ? '! in force' : faults.delayMs > 0 ? 'none; the delay is a setting' : 'none');
 }
 
 function select(name, id, label, options) {
@@ -134,7 +155,12 @@ function draw() {
     else root.append(card);
     fill(node.id);
   }
-  for (const card of [...root.children]) if (!all.some((node) => node.id === card.dataset.faults)) card.remove();
+  for (const card of [...root.children]) {
+    if (all.some((node) => node.id === card.dataset.faults)) drawState(card);
+    else card.remove();
+  }
+  if (roleNote.hidden === lacksRole()) drawQuick();
+  roleNote.hidden = !lacksRole();
 }
 
 /** The faults that Present mode offers: a name, whether it is in force, and what to change. */
@@ -166,11 +192,12 @@ function drawQuick() {
     QUICK.map(([name, isOn, change], i) => {
       const on = Boolean(faults && isOn(faults));
       return h('button', {
-        type: 'button', class: 'second', id: `quick-${i}`, disabled: !faults, 'aria-pressed': String(on),
+        type: 'button', class: 'second', id: `quick-${i}`, disabled: !faults || lacksRole(), 'aria-pressed': String(on),
         onclick: () => put(id, { ...inForce.get(id), ...change(!on, ids.filter((other) => other !== id)) }),
       }, name);
     }),
-    h('button', { type: 'button', class: 'second', id: 'quick-end', disabled: faulty.length === 0, onclick: () => mayChange() && ids.forEach(reset) }, 'End faults'));
+    h('button', { type: 'button', class: 'second', id: 'quick-end', disabled: faulty.length === 0 || lacksRole(), onclick: () => mayChange() && ids.forEach(reset) }, 'End faults'),
+    lacksRole() && h('span', { class: 'warn' }, NEEDS_ROLE));
 }
 
 async function follow() {
@@ -194,6 +221,7 @@ async function follow() {
 /** Follows the faults of all nodes, and calls the listener after each answer. */
 export function start(listener) {
   changed = listener;
+  byId('faults').before(roleNote);
   onCluster(draw);
   follow();
 }

@@ -68,6 +68,19 @@ function inUsualCharset(bytes, decoder) {
 }
 
 /**
+ * Returns null unless the bytes are valid UTF-8.
+ * @type {(bytes: Uint8Array) => string | null}
+ */
+function inUtf8(bytes) {
+  try {
+    return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
+  } catch (invalid) {
+    if (invalid instanceof TypeError) return null;
+    throw invalid;
+  }
+}
+
+/**
  * Shows JSON one value a line, text as it is, and other bytes in hexadecimal. If the type does not tell, the bytes do.
  * @param {string} type the stream's content type
  * @param {Uint8Array} bytes
@@ -76,7 +89,10 @@ function inUsualCharset(bytes, decoder) {
  */
 export function textOf(type, bytes, most, decoder) {
   if (/^application\/json\s*(;|$)/i.test(type)) return valueLines(decoder.decode(bytes));
-  if (!/^application\/octet-stream\s*$/i.test(type)) {
+  if (/^application\/octet-stream\s*$/i.test(type)) { // the type of a stream that was created without one
+    const text = inUtf8(bytes);
+    if (text !== null && !bytes.includes(0)) return text;
+  } else {
     const text = inOtherCharset(type, bytes) ?? inUsualCharset(bytes, decoder);
     if (/^text\/|json|xml|yaml|charset/i.test(type) || !/(?![\t\n\r])[\p{Cc}\ufffd]/u.test(text)) return text;
   }

@@ -25,12 +25,24 @@ let pool = null;
 let append = { key: '', text: null, problem: null, isLoading: false };
 /** The pool and the stream to which the shown result of a retry or a skip belongs. */
 let resultOf = '';
+/**
+ * The value of holdOf that the shown success has ended; null unless the result is a success.
+ * @type {string | null}
+ */
+let endedHold = null;
 let isBusy = false;
 /** Whether the master that has last answered can defer jobs. */
 let hasDeferrals = false;
 
 const shownStream = () => pool?.behind.find(({ name }) => name === option('stream'));
 const place = () => JSON.stringify([option('reader'), option('prefix'), option('stream')]);
+
+/**
+ * Identifies what keeps the workers from a stream. It is empty while nothing does.
+ * @param {Behind | undefined} stream
+ */
+const holdOf = (stream) => (stream && ['failing', 'parked', 'deferred', 'gone'].includes(stream.state)
+  ? JSON.stringify([stream.state, stream.from, stream.attempt]) : '');
 
 /** @param {unknown} failure */
 const messageOf = (failure) => short(failure instanceof Error ? failure.message : String(failure), 400);
@@ -135,6 +147,11 @@ function drawStream() {
   const name = option('stream');
   const stream = shownStream();
   byId('job-panel').hidden = pool === null || (name === null && pool.behind.length === 0);
+  // a success says that the workers go on, so it disappears when they stop again
+  if (endedHold !== null && holdOf(stream) !== endedHold) {
+    if (holdOf(stream) !== '') resultOf = '';
+    endedHold = '';
+  }
   if (resultOf !== place()) update(byId('job-result'));
   update(byId('h-job'), name === null ? 'Retry or skip' : short(name, Infinity));
   if (stream) update(byId('job'), details(stream));
@@ -209,6 +226,7 @@ async function act(action) {
   const result = await send(action, reader, stream);
   isBusy = false;
   resultOf = at;
+  endedHold = result.classList.contains('ok') ? holdOf(stream) : null;
   say(result.textContent);
   update(byId('job-result'), result);
   drawStream();

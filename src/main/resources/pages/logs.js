@@ -109,7 +109,7 @@ async function follow(id) {
         continue;
       }
       const was = log.failed;
-      if (refused.status !== 0 || isSelf(id)) log.failed = refused.problem?.detail ?? 'no answer';
+      if (refused.status !== 401 && (refused.status !== 0 || isSelf(id))) log.failed = refused.problem?.detail ?? 'no answer';
       if (was === null) draw();
       // the newest entries do not need the oldest kept file
       if (at === '' && refused.status !== 0 && last > ROWS) at = `from=${last - ROWS + 1}&`;

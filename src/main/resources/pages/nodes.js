@@ -58,16 +58,17 @@ async function refusal(id, answer) {
   return new Refused(answer.status, problem);
 }
 
-/** Sends a request to a node (null: any node). Resolves to {status, body}; rejects with Refused. */
+/** Sends a request to a node (null: any node). Resolves to {status, headers, body}; rejects with Refused. */
 export async function ask(id, path, options = {}) {
   const answer = await answerOf(id, path, options);
   if (!answer.ok) throw await refusal(id, answer);
-  const type = answer.headers.get('Content-Type') ?? '';
+  const { status, headers } = answer;
+  const type = headers.get('Content-Type') ?? '';
   const text = await answer.text().catch(unanswered);
   if (type.startsWith('application/x-ndjson')) {
-    return { status: answer.status, body: text.split('\n').filter(Boolean).map((line) => JSON.parse(line)) };
+    return { status, headers, body: text.split('\n').filter(Boolean).map((line) => JSON.parse(line)) };
   }
-  return { status: answer.status, body: type.includes('json') && text ? JSON.parse(text) : {} };
+  return { status, headers, body: type.includes('json') && text ? JSON.parse(text) : {} };
 }
 
 /** Reads from any node. Resolves to {headers, bytes}; rejects with Refused. */

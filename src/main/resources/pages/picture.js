@@ -1,6 +1,6 @@
 // Draws the cluster: a card for each node, and a line from each master to each secondary.
 import { byId, calm, h, say, show } from './dom.js';
-import { cluster, nodes } from './cluster.js';
+import { answers, cluster, nodes } from './cluster.js';
 import { conditions } from './conditions.js';
 import { activeFaults } from './faults.js';
 import { duration } from './format.js';
@@ -30,6 +30,8 @@ const REASONS = {
   DISK_FAILED: 'disk failed',
 };
 const STALLS = ['APPENDS_WAIT', 'STORES_NOTHING'];
+/** The header says that appends wait only once the page has seen one take this many ms. */
+const LONG_WAIT = 2000;
 const SVG = 'http://www.w3.org/2000/svg';
 
 let known = new Map();
@@ -40,6 +42,39 @@ function fact(name, value) {
   return h('div', { class: name }, h('dt', { title: MEANINGS[name] }, name), h('dd', {}, value));
 }
 
+/** Says what the active master lacks to finish an append with w=majority; null if the page has seen no long wait. */
+function whyAppendsWait({ node, quorum, delayMs = 0, committedSequence, nodes: secondaries = [] }) {
+  if (quorum.available < quorum.majority) return 'no majority can store them';
+  if (cluster.waitMs < LONG_WAIT) return null;
+  if (2 * delayMs >= cluster.waitMs) return `${node} delays each by ${delayMs / 1000} s`;
+  const entry = committedSequence + 1;
+  const lacking = secondaries.filter(({ voting, lastSequence }) => voting && lastSequence < entry).map((one) => one.node);
+  if (quorum.copies - lacking.length >= quorum.majority) return `no majority has fsynced entry ${entry}`;
+  return `entry ${entry} is missing on ${lacking.length > 2 ? `${lacking.length} secondaries` : lacking.join(' and ')}`;
+}
+
+/** Says whether an append with w=majority can finish now: [tone, text]. */
+function appendState() {
+  const { lead, isSettled, isInDoubt } = cluster;
+  const unknown = ['mute', '○ waiting for fresh facts'];
+  if (!lead) return isSettled ? ['bad', '✕ read-only: no master leads'] : unknown;
+  if (lead.mode !== 'READ_WRITE') return ['bad', `✕ read-only: ${REASONS[lead.modeReason] ?? lead.modeReason}`];
+  if (lead.problems.some(({ kind, severity }) => kind === 'FAULT_INJECTED' && severity === 'CRITICAL')) return ['bad', '✕ appends fail: injected fault'];
+  if (!isInDoubt) return ['ok', '● takes appends'];
+  const why = whyAppendsWait(lead);
+  return why ? ['bad', `✕ appends wait: ${why}`] : unknown;
+}
+
+/** Only the active master knows how many copies answer. Without one, the header marks the last figures as old. */
+function copies() {
+  const { lead, lastLead, ledAt } = cluster;
+  const { quorum, node } = lead ?? lastLead ?? {};
+  if (!quorum) return null;
+  return fact('copies', lead
+    ? `${quorum.available} of ${quorum.copies} answer, majority ${quorum.majority}`
+    : h('span', { class: 'mute' }, `old: ${quorum.available} of ${quorum.copies} answered ${node} ${duration(performance.now() - ledAt)} ago`));
+}
+
 function facts() {
   const { own, lead, connected } = cluster;
   if (!connected) return [fact('state', h('strong', { class: 'bad' }, `✕ ${own.node} does not answer`))];
@@ -47,16 +82,11 @@ function facts() {
     return [fact('state', h('strong', { class: 'bad' }, `✕ no longer leads: ${lead.node} does`)), fact('epoch', String(own.epoch))];
   }
   const of = lead ?? own;
-  const writes = lead?.mode === 'READ_WRITE';
-  const isFailing = lead?.problems.some(({ kind, severity }) => kind === 'FAULT_INJECTED' && severity === 'CRITICAL');
-  const mode = writes
-    ? h('strong', { class: isFailing ? 'bad' : 'ok' }, isFailing ? '✕ appends fail: injected fault' : '● takes appends')
-    : h('strong', { class: 'bad' }, `✕ read-only: ${lead ? REASONS[lead.modeReason] ?? lead.modeReason : 'no master leads'}`);
-  const quorum = of.quorum;
+  const [tone, state] = appendState();
   return [
-    fact('state', mode),
+    fact('state', h('strong', { class: tone }, state)),
     fact('epoch', String(of.epoch)),
-    quorum && fact('copies', `${quorum.available} of ${quorum.copies} answer, majority ${quorum.majority}`),
+    copies(),
     fact('committed', String(of.committedSequence)),
     lead?.archive && fact('archived', archived(lead.archive)),
   ];
@@ -104,7 +134,7 @@ function card(node) {
   const [sign, word, tone] = stateOf(node, sickness);
   const role = node.role.toLowerCase();
   const faults = activeFaults(node.id);
-  const delayMs = (node.self ? cluster.own : reports.get(node.id))?.delayMs;
+  const { delayMs, startDelayMs } = [cluster.own, ...answers(), reports.get(node.id)].find((one) => one?.node === node.id) ?? {};
   const isUnknown = node.role === 'STANDBY' && node.last === undefined; // it may have been the master
   // an operator can register any URL, and the page there would ask for the token
   const isTrusted = node.role !== 'SECONDARY' || node.status === 'HEALTHY' || !authorization().Authorization;
@@ -126,7 +156,8 @@ function card(node) {
       node.epoch !== undefined && node.role !== 'SECONDARY' ? fact('epoch', String(node.epoch)) : null,
       node.version ? fact('version', node.version) : null),
     faults && h('p', { class: 'injected' }, `Fault: ${faults}`),
-    !faults && delayMs > 0 && h('p', { class: 'injected' }, `Delays every entry by ${delayMs / 1000} s`),
+    delayMs > 0 && (delayMs === startDelayMs || !faults)
+      && h('p', { class: 'injected' }, `Delays every entry by ${delayMs / 1000} s${delayMs === startDelayMs ? ' (a setting)' : ''}`),
     node.risk ? atRisk(node.risk) : null,
     node.self ? h('span', { class: 'here' }, 'you are here') : null);
 }
@@ -221,6 +252,6 @@ export function draw() {
   announce(all);
   const banner = byId('banner');
   banner.hidden = connected;
-  banner.textContent = connected ? '' : `${own.node} does not answer. The page shows what it knew before. In Replication, click the name of another node for its page.`;
+  banner.textContent = connected ? '' : `${own.node} does not answer, so the facts on this page are old. In Replication, click the name of another node for its page.`;
   document.body.classList.toggle('stale', !connected);
 }

@@ -108,7 +108,8 @@ async function readPool({ reader, prefix }) {
 /** @param {unknown} failure */
 function explain(failure) {
   if (!(failure instanceof Refused)) throw failure;
-  pools.isFailure = ![400, 401, 403].includes(failure.status);
+  if (failure.status === 401) return; // the page asks for another token
+  pools.isFailure = ![400, 403].includes(failure.status);
   pools.problem = `The pools are unknown: ${failure.message}.`;
 }
 

@@ -48,7 +48,7 @@ async function follow(id) {
     try {
       reports.set(id, isWanted ? (await ask(id, 'cluster')).body : null);
     } catch (failure) {
-      if (failure instanceof Refused) reports.set(id, failure);
+      if (failure instanceof Refused) reports.set(id, failure.status === 401 ? null : failure);
       else reportError(failure);
     }
     if (isWanted) changes.dispatchEvent(new Event('change'));

@@ -15,8 +15,13 @@ import { SIGNS, status, update } from './widgets.js';
 
 const LONGEST_SUMMARY = 200;
 const LONGEST_TEXT = 2000;
-/** The kinds of problems that an injected fault of one of their nodes can cause. */
-const EFFECTS_OF_FAULTS = ['APPENDS_WAIT', 'STORES_NOTHING', 'NODE_SILENT', 'NODE_SICK', 'DISK_SPACE'];
+/** Pairs a pattern for a problem's kind, summary and cause with a pattern for the injected faults that can cause that problem. */
+const EFFECTS_OF_FAULTS = [
+  [/^(APPENDS_WAIT|STORES_NOTHING) /, /injected fault/],
+  [/^(NODE_SILENT |NODE_SICK .*: slow)/, /messages lost|cut off|fsync delay/],
+  [/^NODE_SICK .*: disk (stalled|slow)/, /fsync delay/],
+  [/^DISK_SPACE .*injected fault/, /disk full/],
+];
 
 /** Explains each problem, above the view. */
 const panel = h('div', { class: 'problems', id: 'problems', hidden: true });
@@ -47,13 +52,14 @@ function problems() {
 }
 
 /**
- * Gives a problem the remedy of an injected fault that may cause it, and names that fault.
+ * Names the injected faults that can cause a problem. The problem gets their remedy only if each of its nodes has such a fault.
  * @type {(one: Problem, all: Problem[]) => Problem}
  */
 function withFault(one, all) {
-  const faults = all.filter(({ kind, nodes: [node] }) => kind === 'FAULT_INJECTED' && one.nodes.includes(node));
-  if (faults.length === 0 || !EFFECTS_OF_FAULTS.includes(one.kind)) return one;
-  const [{ remedy, runbook }] = faults;
+  const [, causing] = EFFECTS_OF_FAULTS.find(([effect]) => effect.test(`${one.kind} ${one.summary} ${one.cause}`)) ?? [];
+  const faults = all.filter(({ kind, summary, nodes: [node] }) => kind === 'FAULT_INJECTED' && one.nodes.includes(node) && causing?.test(summary));
+  if (faults.length === 0) return one;
+  const { remedy, runbook } = faults.length === one.nodes.length ? faults[0] : one;
   return { ...one, cause: [one.cause, ...faults.map(({ summary }) => summary)].join('; '), remedy, runbook };
 }
 
@@ -165,7 +171,7 @@ function draw() {
   const others = isKnown || cluster.denied !== null ? ofOtherJobs().filter((finding) => Array.isArray(finding)) : [];
   update(byId('stuck'),
     [...found, ...others].map(([tone, text, place]) => h('li', { class: tone }, link(place, {}, h('span', { 'aria-hidden': 'true' }, `${SIGNS[tone]} `), text))),
-    isKnown && found.length === 0 && pools.list !== null && areAllAsked() && h('li', { class: 'mute' }, status('ok', ''), 'Nothing is stuck'));
+    isKnown && !cluster.isInDoubt && found.length === 0 && pools.list !== null && areAllAsked() && h('li', { class: 'mute' }, status('ok', ''), 'Nothing is stuck'));
   const severe = found.filter(([tone]) => tone === 'bad').map(([, text]) => text);
   if (severe.length > announced) say(severe.join('. '));
   announced = severe.length;

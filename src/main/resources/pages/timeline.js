@@ -116,11 +116,11 @@ function metAt(byNode, copies, j) {
 
 /**
  * The time and label of the response to the append. at is null while the time is unknown; the result
- * is null if this page did not append the entry or the append was refused.
+ * is null if this page did not append the entry, or if the append was refused or has repeated an earlier one.
  */
 function answerOf(one, byNode) {
   const attempt = one.attempt;
-  if (!attempt || attempt.state === 'refused') return null;
+  if (!attempt || attempt.state === 'refused' || attempt.isRepetition) return null;
   const copies = copiesOf(attempt.w);
   const known = copies === null ? undefined : metAt(byNode, copies, attempt.j);
   // a secondary that reconnects gets a later time for entries that it had
@@ -233,6 +233,9 @@ function headline(one, answer) {
     if (attempt.state === 'waiting') {
       const have = (record.copies ?? []).filter((copy) => (attempt.j ? copy.durable : copy.stored)).length;
       text.push(h('span', { class: 'verdict warn' }, `◌ waits: ${have} of ${answer?.copies ?? '?'} copies`));
+    } else if (attempt.isRepetition) {
+      text.push(h('span', { class: `verdict ${attempt.status === 201 ? 'ok' : 'warn'}` },
+        `↻ answered ${attempt.status} as a repetition: the times are those of the first append`));
     } else if (attempt.state === 'answered') {
       text.push(h('span', { class: `verdict ${attempt.status === 201 ? 'ok' : 'warn'}` },
         attempt.status === 201 ? `✓ 201 reached this page after ${ms(attempt.took)}` : `! answered 202: in the log, w not met in time`));
@@ -303,7 +306,7 @@ export function draw() {
   const answer = answerOf(one, byNode);
   let end = latest * 1.12;
   if (!finished(one) && !one.isFrozen) {
-    const now = one.began !== null ? performance.now() - one.began : began === undefined ? 0 : Date.now() - began;
+    const now = one.began !== null && !one.attempt.isRepetition ? performance.now() - one.began : began === undefined ? 0 : Date.now() - began;
     end = Math.max(end, now);
   }
   if (answer?.at) end = Math.max(end, answer.at * 1.12);

@@ -10,6 +10,7 @@ import io.micronaut.http.annotation.Produces;
 import io.micronaut.json.JsonMapper;
 import io.micronaut.serde.annotation.SerdeImport;
 import io.replog.core.Condition;
+import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.follow.TailStreams;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
@@ -17,18 +18,22 @@ import io.replog.http.request.QueryParameters;
 import io.replog.http.response.AsyncResponse;
 import io.replog.http.response.ClientConnection;
 import io.replog.http.response.Permits;
+import io.replog.http.route.Permission;
 import io.replog.http.settings.HttpSettings;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.LossForecast;
 import io.replog.node.api.MasterApi.VerifyReport;
 import io.replog.node.api.Node;
 import io.replog.replication.http.ReplicationEndpoint;
+import io.replog.trust.Caller;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
 import java.util.function.Function;
+import java.util.stream.Stream;
 
 /** Serves the status of the cluster as this node knows it. */
 @Controller("/cluster")
@@ -54,7 +59,8 @@ final class ClusterController {
   private final Node node;
   private final JsonMapper mapper;
   private final TailStreams tails;
-  private final Function<ClusterView, ClusterDocument> document;
+  private final RequestAuthenticator authenticator;
+  private final BiFunction<ClusterView, List<String>, ClusterDocument> documents;
 
   ClusterController(
       Node node,
@@ -63,9 +69,11 @@ final class ClusterController {
       HttpSettings settings,
       CertificateExpiry expiry,
       LimitMetrics limits,
-      ReplicationEndpoint replication) {
-    this.document =
-        view ->
+      ReplicationEndpoint replication,
+      RequestAuthenticator authenticator) {
+    this.authenticator = authenticator;
+    this.documents =
+        (view, missingRoles) ->
             ClusterDocument.of(
                 view,
                 settings.appends(),
@@ -73,7 +81,8 @@ final class ClusterController {
                 expiry,
                 limits,
                 replication.oldPeers(),
-                settings.faultsEnabled());
+                settings.faultsEnabled(),
+                missingRoles);
     this.node = node;
     this.mapper = mapper;
     this.tails = tails;
@@ -83,8 +92,19 @@ final class ClusterController {
   CompletableFuture<HttpResponse<?>> cluster(HttpRequest<?> request) {
     QueryParameters.of(request, List.of());
     AsyncResponse pending = new AsyncResponse(ClientConnection.of(request));
+    var document = documentFor(request);
     node.cluster(view -> pending.answer(() -> HttpResponse.ok(document.apply(view))));
     return pending.response();
+  }
+
+  private Function<ClusterView, ClusterDocument> documentFor(HttpRequest<?> request) {
+    Caller caller = ClientConnection.of(request).caller();
+    List<String> missingRoles =
+        Stream.of(Permission.APPEND, Permission.OPERATE)
+            .filter(permission -> !authenticator.allows(caller, permission))
+            .map(Permission::text)
+            .toList();
+    return view -> documents.apply(view, missingRoles);
   }
 
   /**
@@ -95,7 +115,8 @@ final class ClusterController {
   @Produces(MediaType.TEXT_EVENT_STREAM)
   HttpResponse<?> events(HttpRequest<?> request) {
     QueryParameters.of(request, List.of());
-    return tails.events(new ClusterEvents(node, document, mapper), ClientConnection.of(request));
+    return tails.events(
+        new ClusterEvents(node, documentFor(request), mapper), ClientConnection.of(request));
   }
 
   /** Compares the logs of all nodes with the master's log. */

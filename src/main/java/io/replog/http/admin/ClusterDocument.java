@@ -75,6 +75,8 @@ record ClusterDocument(
     @Nullable Long clockOffsetMs,
     @Nullable List<ClusterView.Dropped> droppedSecondaries,
     @Nullable Long delayMs,
+    @Nullable Long startDelayMs,
+    @Nullable List<String> missingRoles,
     List<ClusterProblem> problems,
     Storage storage) {
 
@@ -312,7 +314,11 @@ record ClusterDocument(
       long lag,
       @Nullable Long lastContactMs) {}
 
-  /** Converts a view of the cluster. */
+  /**
+   * Converts a view of the cluster.
+   *
+   * @param missingRoles the roles that the client lacks
+   */
   static ClusterDocument of(
       ClusterView view,
       Appends defaults,
@@ -320,13 +326,15 @@ record ClusterDocument(
       CertificateExpiry expiry,
       LimitMetrics limits,
       List<String> oldPeers,
-      boolean areFaultsEnabled) {
+      boolean areFaultsEnabled,
+      List<String> missingRoles) {
     List<Equivocation> evidence = node.evidence();
     long clockOffset = node.clockOffsetMillis();
     List<ClusterView.Dropped> dropped = node.droppedSecondaries();
     List<ClusterView.Master> masters =
         view.masters().stream().filter(master -> !isGone(master, view)).toList();
     long delayMs = node.faults().delay().toMillis();
+    long startDelayMs = node.initialFaults().delay().toMillis();
     StreamApi.Stats stats = node.streams().stats();
     StreamApi.Disk disk =
         stats.disks().stream().filter(one -> one.node().equals(node.id())).findAny().orElse(null);
@@ -377,6 +385,8 @@ record ClusterDocument(
         Math.abs(clockOffset) > SlewedClock.TOLERANCE_MILLIS ? clockOffset : null,
         dropped.isEmpty() ? null : dropped,
         delayMs == 0 ? null : delayMs,
+        startDelayMs == 0 ? null : startDelayMs,
+        missingRoles.isEmpty() ? null : missingRoles,
         ProblemRules.find(facts),
         facts.storage());
   }

@@ -299,7 +299,10 @@ class DashboardIT {
     page.locator("#key").fill("a key of mine");
     page.locator("#message").fill("by hand");
     page.locator("#send").click();
-    assertThat(awaitAnswer("201")).isEqualTo(sequence);
+    assertThat(awaitAnswer("201 a repetition")).isEqualTo(sequence);
+    assertThat(page.locator(".verdict")).containsText("as a repetition");
+    assertThat(lane("master-0")).isVisible();
+    assertThat(page.locator(".flag")).hasCount(0);
 
     page.locator("#key").fill("a key of mine");
     page.locator("#message").fill("another");
@@ -441,6 +444,25 @@ class DashboardIT {
     assertThat(node("secondary-0")).containsText("does not answer");
     faults("master-0").getByText("End faults").click();
     assertThat(node("secondary-0")).containsText("healthy");
+  }
+
+  @Test
+  void aRefusedFaultLeavesItsField() {
+    page.route(
+        "**/faults",
+        route -> {
+          if (route.request().method().equals("PUT")) {
+            route.fulfill(new Route.FulfillOptions().setStatus(403));
+          } else {
+            route.resume();
+          }
+        });
+    Locator delay = faults("secondary-0").locator("[name=delayMs]");
+    delay.fill("70");
+    delay.press("Enter");
+
+    assertThat(delay).hasValue("0");
+    ignoreErrors(".*403.*");
   }
 
   private void awaitFaults(String id, String expected) {

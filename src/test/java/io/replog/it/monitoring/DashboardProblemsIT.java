@@ -243,7 +243,7 @@ class DashboardProblemsIT {
 
   @Test
   void aDiskThatAnotherProgramFillsIsExplainedAlsoByAStandby() throws Exception {
-    TestCluster cluster = TestCluster.with(processes).masters(2).make();
+    TestCluster cluster = TestCluster.with(processes).masters(2).faults().make();
     TestNode small = cluster.secondary(0);
     assumeTrue(disks.mount(small, "12m"), SmallDisks.NOT_PERMITTED);
     cluster.start().awaitWhole();
@@ -263,6 +263,12 @@ class DashboardProblemsIT {
       assertThat(active.api().secondary(small.id()).text("state")).isEqualTo("CANNOT_STORE");
       shown.page.locator("#stuck a").click();
       assertThat(shown.page.locator("[data-disk=secondary-0]")).containsText("other files take");
+
+      small.api().put("/faults", "{\"delayMs\":1}").expect(200);
+      assertThat(shown.await("The disk of secondary-0 is full", ".* injected fault: delay 1 ms"))
+          .contains("Remedy: enlarge the disk");
+      assertThat(shown.page.locator("#problems")).containsText("RemedyEnlarge the disk");
+      small.api().delete("/faults").expect(204);
 
       Files.delete(filler);
       shown.await();

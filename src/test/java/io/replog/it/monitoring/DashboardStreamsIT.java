@@ -128,12 +128,12 @@ class DashboardStreamsIT {
   void namesAndContentStayTextAndTheListHasPages() {
     // these sort after the streams that the other tests expect on the first page
     for (int i = 10; i < 22; i++) {
-      write("PUT", "raw/" + i, "application/octet-stream", "A\n");
+      write("PUT", "raw/" + i, "application/octet-stream", "A\0");
     }
     // the oldest row of the log is now in the middle of a frame
     long last = cluster.api().append("one more").expect(201).sequence();
     page = chromium.open(cluster.master().url(), 390, ColorScheme.DARK);
-    assertThat(logCell(last - 11)).hasText("stream raw/16 A");
+    assertThat(logCell(last - 11)).hasText("stream raw/16 A\\u0000");
     // the timeline opens the second entry of a frame by itself
     write("PUT", "second", "text/plain", "B");
     assertThat(page.locator(".headline q")).hasText("stream second B");
@@ -145,7 +145,7 @@ class DashboardStreamsIT {
     page.locator("#streams-next").click();
     assertThat(names).hasText(new String[] {"raw/20", "raw/21"});
     names.last().click();
-    assertThat(page.locator("#stream-text")).hasText("41 0a");
+    assertThat(page.locator("#stream-text")).hasText("41 00");
 
     page.locator("#stream-prefix").fill("chat/<");
     assertThat(names).hasText(new String[] {OLDEST});
@@ -159,7 +159,7 @@ class DashboardStreamsIT {
     assertThat(page.locator("#stream-prefix")).hasValue("chat/<");
     assertThat(page.locator("#stream-text")).containsText("<script>");
     page.goBack();
-    assertThat(page.locator("#stream-text")).hasText("41 0a");
+    assertThat(page.locator("#stream-text")).hasText("41 00");
   }
 
   @Test
@@ -229,6 +229,8 @@ class DashboardStreamsIT {
             new Case("text/plain; charset=iso-8859-1", "café".getBytes(ISO_8859_1), "café"),
             new Case("text/plain", "café noir".getBytes(ISO_8859_1), "café noir"),
             new Case("text/plain; charset=utf-16", mixed.getBytes(UTF_16), mixed),
+            new Case("", mixed.getBytes(UTF_8), mixed),
+            new Case("", "café".getBytes(ISO_8859_1), "63 61 66 e9"),
             new Case("image/png", new byte[] {'P', 0x1a, 0}, "50 1a 00"));
     page = chromium.open(URI.create("about:blank"), 1280, ColorScheme.LIGHT);
     for (Case one : cases) {

@@ -37,6 +37,16 @@ class DashboardTokenIT {
   private static final Pattern REFUSALS =
       Pattern.compile("(?s).*(status of (401|403) |ERR_INCOMPLETE_CHUNKED_ENCODING).*");
 
+  private static final String WATCH_FOR_OUTAGE =
+      """
+      () => {
+        window.sawOutage = false;
+        new MutationObserver(() => {
+          sawOutage ||= /does not answer|no master leads/i.test(document.body.innerText);
+        }).observe(document.body, { subtree: true, childList: true, characterData: true });
+      }
+      """;
+
   @RegisterExtension static final Processes processes = Processes.ofAllTests();
 
   private static Chromium chromium;
@@ -111,12 +121,18 @@ class DashboardTokenIT {
       assertThat(page.locator("[data-node=" + node + "]")).containsText("healthy");
     }
     assertThat(page.locator("#access")).isHidden();
-    page.locator("#message").fill("by a reader");
-    page.locator("#send").click();
-    assertThat(page.locator("#answers li").first()).containsText("403 permission required: append");
+    assertThat(page.locator("#append-hint")).containsText("the role append");
+    assertThat(page.locator("#append :enabled")).hasCount(0);
+    assertThat(page.locator("#faults-role")).isVisible();
+    assertThat(page.locator("#faults-role")).containsText("the role operate");
+    assertThat(page.locator(":is(#faults, #quick) :is(input, button):enabled")).hasCount(0);
+    Chromium.assertAccessible(page, "with the role read");
 
     page.locator("#token-open").click();
     assertThat(page.locator("#token")).isFocused();
+    page.evaluate(WATCH_FOR_OUTAGE);
+    show(page, "a-mistyped-token");
+    assertThat(why).containsText("unknown token");
     show(page, WRITER);
     page.locator("#message").fill("by a writer");
     page.locator("#send").click();
@@ -125,6 +141,8 @@ class DashboardTokenIT {
     Locator newest = page.locator("#logs tbody tr").first().locator("td");
     assertThat(newest).hasText(new String[] {"by a writer", "by a writer"});
     assertThat(page.locator("[data-lane=secondary-0]")).containsText("durable");
+    assertThat(page.evaluate("sawOutage")).isEqualTo(false);
+    assertThat(page.locator("#faults-role")).isVisible();
 
     assertThat(page.evaluate("[location.href, document.cookie, ...Object.values(localStorage)]"))
         .asString()

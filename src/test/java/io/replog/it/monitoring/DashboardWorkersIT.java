@@ -121,6 +121,12 @@ class DashboardWorkersIT {
     assertThat(page.locator("#job-result")).containsText("Skipped.");
     assertThat(page.locator("#job .content")).hasText("\"paid\"");
     assertThat(page.locator("#stuck")).not().containsText("stuck in");
+
+    failOnce("shipper", "orders/", "the bank does not answer");
+    assertThat(page.locator("#job .error")).hasText("the bank does not answer");
+    assertThat(page.locator("#job-result")).isEmpty();
+    confirm("#retry");
+    assertThat(page.locator("#job-result")).containsText("Retried.");
     assertThat(finish("shipper", "orders/").strings("messages")).containsExactly("paid");
     assertThat(page.locator("#behind")).hasText("The workers have finished every append.");
   }
@@ -182,11 +188,14 @@ class DashboardWorkersIT {
     assertThat(finish("caller", "hooks/").number("attempt")).isEqualTo(1);
     assertThat(finish("caller", "hooks/").strings("messages")).containsExactly("second");
 
+    // a finished stream leaves the list, which moves the other rows
+    assertThat(page.locator("#behind-count")).hasText("2 streams, 1 parked, 1 deferred");
     choose("hooks/skip");
     confirm("#skip");
     assertThat(page.locator("#job-result")).containsText("Skipped.");
     assertThat(finish("caller", "hooks/").strings("messages")).containsExactly("second");
 
+    assertThat(page.locator("#behind-count")).hasText("1 stream, 1 deferred");
     choose(timer);
     assertThat(page.locator("#retry")).hasText("Run now …");
     assertThat(page.locator("#skip")).isDisabled();
@@ -292,9 +301,11 @@ class DashboardWorkersIT {
   void withoutAMasterEveryViewSaysWhatIsUnknown() {
     open(cluster.secondary(0).url(), "?view=workers");
     assertThat(page.locator("#stuck li")).not().hasCount(0);
+    assertThat(page.locator("#facts .copies")).containsText("2 of 2 answer,");
     cluster.masters().forEach(node -> node.process().kill());
 
     assertThat(page.locator("#pools")).containsText("No master leads now");
+    assertThat(page.locator("#facts .copies")).containsText("old: 2 of 2 answered master-");
     page.locator("[data-view=storage]").click();
     assertThat(page.locator("#compaction")).hasText("Unknown, because no master leads now.");
     assertThat(page.locator("[data-disk=secondary-0]")).containsText("in order");

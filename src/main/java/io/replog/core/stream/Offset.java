@@ -1,6 +1,7 @@
 package io.replog.core.stream;
 
 import java.util.HexFormat;
+import java.util.regex.Pattern;
 
 /**
  * A position between two appends of a stream, such as {@code 0000000000000006-27e6437b}. The texts
@@ -13,6 +14,7 @@ public record Offset(long n, int sum) {
   /** The beginning of every stream. A read does not check its sum. */
   public static final Offset BEGINNING = new Offset(0, 0);
 
+  private static final Pattern TEXT = Pattern.compile("[0-9]{16}-[0-9a-f]{8}");
   private static final int DIGITS = 16;
   private static final long LIMIT = 10_000_000_000_000_000L;
 
@@ -34,7 +36,7 @@ public record Offset(long n, int sum) {
     if (text.equals("-1") || text.equals(FOREIGN_BEGINNING)) {
       return BEGINNING;
     }
-    if (!text.matches("[0-9]{16}-[0-9a-f]{8}")) {
+    if (!TEXT.matcher(text).matches()) {
       throw new IllegalArgumentException(
           "an offset is -1 or a value of Stream-Next-Offset, such as 0000000000000006-27e6437b");
     }

@@ -70,17 +70,19 @@ final class ClaimPage implements Claim.Pages {
     return first;
   }
 
-  /** Loads one page after the other. After a page that fails, the later ones fail unread. */
+  /**
+   * Loads one page after the other. After a page that fails, the later ones fail unread. The thread
+   * that has read a page begins the next, because a change of threads takes longer than a read.
+   */
   @Override
   public CompletableFuture<Claim.Extent> readMore(StreamRow row, Offset from, Claim.Width width) {
     CompletableFuture<Claim.Extent> next =
         loading
-            .thenComposeAsync(
+            .thenCompose(
                 _ -> {
                   requireRoom();
                   return load(row, from, width);
-                },
-                client::execute)
+                })
             .thenApply(
                 result -> {
                   requireRoom();

@@ -213,12 +213,12 @@ public final class Claims {
   }
 
   private void onLeaseChange(Lease lease) {
-    pools.forEach(pool -> pool.onChange(lease));
+    pools.near(lease.name).forEach(pool -> pool.onChange(lease));
     updateQueues(lease.name, node.streams().row(lease.name));
   }
 
   private void updateQueues(String name, @Nullable StreamRow row) {
-    for (Pool pool : pools) {
+    for (Pool pool : pools.near(name)) {
       if (name.startsWith(pool.prefix)) {
         if (row != null && isFree(pool, row)) {
           pool.queue.offer(name);

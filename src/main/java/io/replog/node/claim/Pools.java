@@ -13,6 +13,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Executor;
@@ -48,6 +49,10 @@ final class Pools implements Iterable<Pool> {
   private final Consumer<Pool> onScanned;
   private final Consumer<StreamRow> onDue;
   private final List<Pool> pools = new CopyOnWriteArrayList<>();
+
+  /** For the prefix of each pool, the pools whose prefixes it begins with. */
+  private final TreeMap<String, List<Pool>> enclosing = new TreeMap<>();
+
   private final AtomicLong queuedBytes = new AtomicLong();
   private final AtomicLong timedBytes = new AtomicLong();
 
@@ -80,6 +85,15 @@ final class Pools implements Iterable<Pool> {
   @Override
   public Iterator<Pool> iterator() {
     return pools.iterator();
+  }
+
+  /**
+   * Returns a few pools, among which are all whose prefix the name has. Each such prefix also
+   * begins the last prefix that sorts before the name.
+   */
+  List<Pool> near(String name) {
+    var last = enclosing.floorEntry(name);
+    return last == null ? List.of() : last.getValue();
   }
 
   /** Returns the pool of a claim, or null if no pool can give up its place for it. */
@@ -171,7 +185,7 @@ final class Pools implements Iterable<Pool> {
 
   /** Takes a change of the table, before the leases do. */
   void onChange(StreamTable.Applied change) {
-    for (Pool pool : pools) {
+    for (Pool pool : near(change.name())) {
       if (change.name().startsWith(pool.prefix)) {
         pool.onChange(change, leases);
         scheduleRelease(pool);
@@ -217,8 +231,18 @@ final class Pools implements Iterable<Pool> {
     pool.viewedNanos = loop.nanoTime();
     leases.all().forEach(pool::onChange);
     pools.add(pool);
+    index();
     scheduleUpkeep();
     return pool;
+  }
+
+  private void index() {
+    enclosing.clear();
+    for (Pool pool : pools) {
+      enclosing.put(
+          pool.prefix,
+          pools.stream().filter(other -> pool.prefix.startsWith(other.prefix)).toList());
+    }
   }
 
   /** Prefers a pool that was only viewed, and then one without a backlog. */
@@ -242,6 +266,7 @@ final class Pools implements Iterable<Pool> {
 
   private void drop(Pool pool, Claim.Refusal why) {
     pools.remove(pool);
+    index();
     toScan.remove(pool);
     pool.clear();
     answerViewers(pool, why);

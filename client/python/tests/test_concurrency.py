@@ -1,6 +1,7 @@
 """A worker runs several jobs at once, and each job keeps the rules of a single one."""
 
 import asyncio
+import itertools
 import json
 import os
 import signal
@@ -45,6 +46,17 @@ class Blocking(Jobs):
         self.finish(work)
         self.assertEqual(sorted(done), list(range(640)))
         self.assertLessEqual(len(relay.requests), 640 / 4)
+
+    def test_finishes_survive_the_loss_of_their_shared_response(self):
+        def answer(request):
+            reply = request.forward()
+            return Reply(502) if request.path == "/v1/writes" and next(shared) == 0 else reply
+
+        self.add(8)
+        shared, done = itertools.count(), []
+        self.finish(self.start(lambda job: done.extend(job.values), self.relay(answer).url, concurrency=8))
+        self.assertEqual((sorted(done), self.warnings), (list(range(8)), []))
+        self.assertGreater(next(shared), 0)
 
     def test_one_place_sends_plain_requests(self):
         self.add(2)

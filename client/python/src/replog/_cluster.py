@@ -86,7 +86,6 @@ class Request:
     body: bytes | None = None
     stream: str | None = None  # for the errors
     write: bytes | None = None  # the same for a shared request; its `parse` gets only a status and the offset's header
-    linger: float = 0  # how long the write may wait for other writes that the caller expects
     is_write: bool = False
     is_repeatable: bool = True  # also after an attempt that may have succeeded
     is_in_doubt: bool = False  # an attempt of the call may have succeeded
@@ -240,6 +239,19 @@ class Cluster:
         finally:
             request.failing_since = math.inf
 
+    async def attempt_positions(self, writes: Sequence[bytes]) -> list[bool]:
+        """Makes one shared attempt, and returns for each position whether it is stored. The others need `send`."""
+        if not self._may_share(url := self._urls[0]):
+            return [False] * len(writes)
+        pool = self._pool(url, None, outlives_close=True)
+        seats: list[Seat[Result | Failure]] = [Seat(write, math.inf, self.runtime.alarm()) for write in writes]
+        try:
+            await pool.ride_together(seats)
+        finally:
+            for seat in seats:
+                pool.leave(seat)
+        return [isinstance(seat.answer, Result) and seat.answer.status_code == 204 for seat in seats]
+
     async def _repeat_within_limit[T](self, request: Request, parse: Callable[[httpx.Response], T]) -> T:
         if not (limit := request.limit):
             return await self._repeat(request, parse)
@@ -261,7 +273,8 @@ class Cluster:
         cause: ReplogError | None = None
         while True:
             self._check_time(request, cause)
-            if request.write and self._may_share(url := urls[node], request):
+            # a repetition in doubt must leave within its patience
+            if request.write and not request.doubt and self._may_share(url := urls[node]):
                 result = await self._attempt_in_pool(url, request, request.write, parse)
             else:
                 result = await self._attempt_in_lane(url := urls[node], request, parse)
@@ -333,18 +346,17 @@ class Cluster:
             return len(self._urls) > 1
         return isinstance(failure.error, UnavailableError) or (failure.error.status == 500 and request.is_endless)
 
-    def _may_share(self, url: str, request: Request) -> bool:
-        """A repetition in doubt must leave within its patience, and each caller gets its own error of the token."""
+    def _may_share(self, url: str) -> bool:
+        """Without a token, the calls go alone, so that each gets its own error of the token."""
         has_token = self._token is not None or not self._token_source
-        return has_token and not request.doubt and time.monotonic() >= self._shares_from[url]
+        return has_token and time.monotonic() >= self._shares_from[url]
 
     async def _attempt_in_pool[T](
         self, url: str, request: Request, write: bytes, parse: Callable[[httpx.Response], T]
     ) -> T | Failure:
         """Sends the attempt in a shared request if it has company, and otherwise alone."""
-        kind = url, request.lane, request.outlives_close
-        pool = self.transport.pool(kind, lambda: self._new_pool(*kind))
-        seat: Seat[Result | Failure] = Seat(write, request.until, request.linger, self.runtime.alarm())
+        pool = self._pool(url, request.lane, request.outlives_close)
+        seat: Seat[Result | Failure] = Seat(write, request.until, self.runtime.alarm())
         stopwatch = Stopwatch()
         try:
             await pool.ride(seat)
@@ -365,6 +377,9 @@ class Cluster:
         _note_doubt(request, result, stopwatch)
         _note_at_gates(request, result)
         return result
+
+    def _pool(self, url: str, lane: str | None, outlives_close: bool) -> Pool[Result | Failure]:
+        return self.transport.pool((url, lane, outlives_close), lambda: self._new_pool(url, lane, outlives_close))
 
     def _new_pool(self, url: str, lane: str | None, outlives_close: bool) -> Pool[Result | Failure]:
         """Finishes have no lane. One request may take them all, because their worker meanwhile claims more."""

@@ -4,6 +4,7 @@ import asyncio
 import contextvars
 import queue
 import threading
+from collections import deque
 from collections.abc import Callable, Coroutine
 from functools import partial
 from typing import Any
@@ -15,39 +16,65 @@ type Work = Callable[[], Coroutine[Any, Any, None]]
 
 
 class Threads:
-    """Starts up to `size` threads as it needs them, and keeps them until `join`. Work must not raise."""
+    """Starts up to `size` threads as it needs them, and keeps them until `join`. Work must not raise.
+
+    Only one thread is woken at a time, and it wakes the next. So one thread does all the work that never blocks,
+    which saves the others their fight for the GIL.
+    """
 
     def __init__(self, name: str, size: int) -> None:
         self._name, self._size = name, size
         self._context = contextvars.copy_context()
-        self._queue: queue.SimpleQueue[Work | None] = queue.SimpleQueue()
         self._threads: list[threading.Thread] = []
         self._lock = threading.Lock()
-        self._idle = 0
+        self._waiting: deque[Work] = deque()
+        self._unfinished = 0
+        self._bell: queue.SimpleQueue[bool] = queue.SimpleQueue()  # False ends the threads
+        self._has_rung = self._is_joined = False
 
     def start(self, work: Work) -> None:
         with self._lock:
-            if self._idle:
-                self._idle -= 1
-            elif len(self._threads) < self._size:
+            if len(self._threads) < min(self._unfinished + 1, self._size):
                 self._threads.append(start_thread(self._name, partial(self._context.copy().run, self._serve)))
-        self._queue.put(work)
+            self._unfinished += 1
+            self._waiting.append(work)
+            self._ring()
 
     def cancel(self) -> None:
         """Nothing can interrupt a thread."""
 
     async def join(self) -> None:
-        self._queue.put(None)
+        """Also waits for the work that other work starts."""
+        with self._lock:
+            self._is_joined = True
+            self._ring()
         for thread in self._threads:
             thread.join()
 
+    def _ring(self) -> None:
+        if self._is_joined and not self._unfinished:
+            self._bell.put(False)
+        elif self._waiting and not self._has_rung:
+            self._has_rung = True
+            self._bell.put(True)
+
     def _serve(self) -> None:
-        while work := self._queue.get():
-            finish(work())
-            del work  # it has the job's values
-            with self._lock:
-                self._idle += 1
-        self._queue.put(None)  # for the next thread
+        while self._bell.get():
+            work = self._next(after_bell=True)
+            while work:
+                finish(work())
+                work = self._next(after_bell=False)
+        self._bell.put(False)  # for the next thread
+
+    def _next(self, after_bell: bool) -> Work | None:
+        with self._lock:
+            if after_bell:
+                self._has_rung = False
+            else:
+                self._unfinished -= 1
+            work = self._waiting.popleft() if self._waiting else None
+            self._ring()
+            return work
 
 
 class Tasks:
@@ -67,5 +94,5 @@ class Tasks:
             task.cancel()
 
     async def join(self) -> None:
-        if self._tasks:
+        while self._tasks:
             await asyncio.wait(self._tasks)

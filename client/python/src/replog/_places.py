@@ -2,32 +2,48 @@
 
 import asyncio
 import math
+import threading
 import time
 from collections.abc import Awaitable, Callable, Sequence
 from functools import partial
+from typing import NamedTuple
 
+from ._cluster import Cluster
 from ._crews import Tasks, Threads
-from ._runtime import Runtime
 
-type Ending = Callable[[float], Awaitable[None]]
-"""Reports a job's result to the master. Its argument is how long it may wait for the endings of other jobs."""
+type Ending = Callable[[], Awaitable[None]]
+"""Reports a job's result to the master."""
 
 type Handling = Callable[[], Awaitable[Ending]]
 
 _LINGER = 0.005  # the short jobs of one claim end within this time, and so share their next requests
 
 
+class Done(NamedTuple):
+    """The ending that stores a job's position."""
+
+    write: bytes
+    store: Callable[[bytes], Awaitable[None]]
+
+    def __call__(self) -> Awaitable[None]:
+        return self.store(self.write)
+
+
 class Places:
     """A job has a place until its handler has ended. A second set of places bounds the unanswered endings."""
 
-    def __init__(self, runtime: Runtime, count: int, abort: Callable[[], None]) -> None:
+    def __init__(self, cluster: Cluster, count: int, abort: Callable[[], None]) -> None:
         self.failure: BaseException | None = None
         """The first exception that ends the worker."""
-        self._runtime, self._count, self._abort = runtime, count, abort
+        runtime = self._runtime = cluster.runtime
+        self._cluster, self._count, self._abort = cluster, count, abort
         crew = Tasks if runtime.loop() else Threads
         self._handlers, self._endings = crew("replog-handler", count), crew("replog-finish", 2 * count)
         self._handling: set[Handling] = set()
         self._unfinished: set[Handling] = set()
+        self._lock = threading.Lock()
+        self._done: dict[Handling, Done] = {}  # these wait for their siblings, and then leave together
+        self._are_siblings_done = runtime.alarm()
         self._alarm = runtime.alarm()
         self._wanted = 1  # this many free places ring the alarm
 
@@ -73,14 +89,46 @@ class Places:
                 ending = await job()
             finally:
                 siblings.discard(job)
-            self._endings.start(partial(self._end, job, partial(ending, _LINGER if siblings else 0)))
+            if isinstance(ending, Done):
+                self._collect(job, ending, is_last=not siblings)
+            else:
+                self._endings.start(partial(self._end, job, ending))
         except BaseException as error:
             self._note(error)
             self._unfinished.discard(job)
         self._handling.discard(job)
         self._wake_claimer()
 
-    async def _end(self, job: Handling, ending: Callable[[], Awaitable[None]]) -> None:
+    def _collect(self, job: Handling, done: Done, is_last: bool) -> None:
+        with self._lock:
+            if is_first := not self._done:
+                self._are_siblings_done = self._runtime.alarm()
+            self._done[job] = done
+            if is_last:
+                self._are_siblings_done.wake()
+        if is_first:
+            self._endings.start(self._store_collected)
+
+    async def _store_collected(self) -> None:
+        """One thread or task waits for all positions. Only those that fail at first get one of their own."""
+        jobs: dict[Handling, Done] = {}
+        try:
+            try:
+                await self._are_siblings_done.wait(time.monotonic() + _LINGER)
+            finally:
+                with self._lock:
+                    jobs, self._done = self._done, {}
+            writes = [done.write for done in jobs.values()]
+            stored = await self._cluster.attempt_positions(writes) if len(jobs) > 1 else [False]
+            for job in [job for job, is_stored in zip(jobs, stored, strict=True) if not is_stored]:
+                self._endings.start(partial(self._end, job, jobs[job]))
+                del jobs[job]
+        except BaseException as error:
+            self._note(error)
+        self._unfinished.difference_update(jobs)
+        self._wake_claimer()
+
+    async def _end(self, job: Handling, ending: Ending) -> None:
         try:
             await ending()
         except BaseException as error:

@@ -10,6 +10,7 @@ from ._errors import LoggedOutError, ReplogError, describe, says
 from ._jobs import POSITION_CONFLICTS, milliseconds_of, shortened
 from ._outages import log
 from ._pages import path_of
+from ._places import Done
 from ._pools import lease_request
 from ._writes import position_write
 
@@ -48,15 +49,19 @@ class Reporter:
             self.warn("the master refuses so long a pause, so the job pauses for an hour")
             await self._end_lease({**members, "pauseMs": _HOUR_MS})
 
-    async def store(self, linger: float) -> None:
+    def done(self) -> Done:
+        claimed = self._claimed
+        write = position_write(claimed["name"], self._reader, claimed["from"], claimed["next"])
+        return Done(write, self._store)
+
+    async def _store(self, write: bytes) -> None:
         name, start, position = self._claimed["name"], self._claimed["from"], self._claimed["next"]
         request = Request(
             "PUT",
             f"/v1/readers/{path_of(self._reader)}/{path_of(name)}",
             headers={"Content-Type": "text/plain", "If-Match": start},
             body=position.encode(),
-            write=position_write(name, self._reader, start, position),
-            linger=linger,
+            write=write,
             lane=None,
             wraps_token_failure=True,
         )

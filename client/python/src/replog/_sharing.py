@@ -1,7 +1,6 @@
 """Decides which attempts share a request, and when that request leaves. It knows nothing of HTTP or of repetitions."""
 
 import asyncio
-import math
 import threading
 import time
 from collections import OrderedDict
@@ -21,13 +20,11 @@ _HANGING = 1
 class Seat[T]:
     """One attempt in a pool."""
 
-    __slots__ = "alarm", "answer", "flight", "linger", "until", "write"
+    __slots__ = "alarm", "answer", "flight", "until", "write"
 
-    def __init__(self, write: bytes, until: float, linger: float, alarm: Alarm) -> None:
+    def __init__(self, write: bytes, until: float, alarm: Alarm) -> None:
         self.write = write
         self.until = until
-        self.linger = linger
-        """How long the attempt may wait for attempts that its caller expects."""
         self.alarm = alarm
         self.flight: _Flight | None = None
         self.answer: T | None = None
@@ -70,7 +67,6 @@ class Pool[T]:
         self._is_on_loop = bool(runtime.loop())
         self._lock = threading.RLock()
         self._waiting: OrderedDict[Seat[T], None] = OrderedDict()
-        self._not_before = math.inf  # the earliest end of a waiting attempt's `linger`
         self._is_looking = False  # a task waits for one round of the loop, to see whether it is alone
         self._next: _Flight | None = None  # its sender waits for the time to leave
         self._recent: tuple[_Flight, ...] = ()
@@ -80,7 +76,7 @@ class Pool[T]:
         """Returns when the seat has its answer, must go alone, or has no time left. The caller must then `leave`."""
         if self._lock._is_owned():  # type: ignore[attr-defined]  # a signal handler or a finalizer has interrupted it
             return
-        if not (self._waiting or self._is_looking or seat.linger) and self._are_enough(1):
+        if not (self._waiting or self._is_looking) and self._are_enough(1):
             if self._is_on_loop:
                 self._is_looking = True
                 try:
@@ -90,17 +86,22 @@ class Pool[T]:
             with self._lock:
                 if not self._waiting:
                     return self._board(_Flight(), [seat])
+        await self.ride_together((seat,))
+
+    async def ride_together(self, seats: Sequence[Seat[T]]) -> None:
+        """Like ride, for the attempts of one caller, which are company for each other."""
         if not self._is_on_loop and not may_wait_for_senders():
             return
         with self._lock:
-            self._waiting[seat] = None
-            self._not_before = min(self._not_before, time.monotonic() + seat.linger)
+            for seat in seats:
+                self._waiting[seat] = None
             self._wake_sender()
         if not self._next:
             self._start_sender()
-        await seat.alarm.wait(seat.until)
-        if not seat.alarm.has_rung:
-            self._withdraw(seat)
+        for seat in seats:
+            await seat.alarm.wait(seat.until)
+            if not seat.alarm.has_rung:
+                self._withdraw(seat)
 
     def leave(self, seat: Seat[T]) -> None:
         if not seat.flight:
@@ -128,8 +129,7 @@ class Pool[T]:
         return 4 * waiting >= 3 * self._under_way()
 
     def _is_due(self) -> bool:
-        has_room = len(self._open) < _MAX_REQUESTS
-        return has_room and self._are_enough(len(self._waiting)) and time.monotonic() >= self._not_before
+        return len(self._open) < _MAX_REQUESTS and self._are_enough(len(self._waiting))
 
     def _wake_sender(self) -> None:
         if self._next and (alarm := self._next.alarm) and not alarm.has_rung and self._is_due():
@@ -166,7 +166,7 @@ class Pool[T]:
         """Lets the attempts that wait for this request go alone."""
         with self._lock:
             if self._next is flight:
-                self._next, self._not_before = None, math.inf
+                self._next = None
                 while self._waiting:
                     self._waiting.popitem(last=False)[0].alarm.wake()
 
@@ -208,8 +208,7 @@ class Pool[T]:
                 if len(self._open) >= _MAX_REQUESTS and all(now - one.since > _HANGING for one in self._open):
                     return []
                 alarm = flight.alarm = self._runtime.alarm()
-                end = self._not_before if self._not_before > now else now + _SLOW / 4
-            await alarm.wait(end)
+            await alarm.wait(now + _SLOW / 4)
 
     def _take(self, flight: _Flight) -> list[Seat[T]]:
         half = max(_FEW_WRITES, (len(self._waiting) + self._under_way() + 1) // 2)
@@ -224,8 +223,6 @@ class Pool[T]:
         for seat in seats:
             del self._waiting[seat]
         self._next = None
-        if not self._waiting:
-            self._not_before = math.inf
         if flight.is_shared:
             self._open.add(flight)
         return seats

@@ -65,7 +65,7 @@ class Worker:
         self.ticker = Ticker(cluster.transport)
         self.aborted_at = math.inf
         self._end_of_grace = end_of_grace
-        self._places = Places(cluster.runtime, self._concurrency, self._abort) if self._concurrency > 1 else None
+        self._places = Places(cluster, self._concurrency, self._abort) if self._concurrency > 1 else None
         self._claims_many_from = -math.inf
 
     def end_of_grace(self) -> float:
@@ -116,7 +116,7 @@ class Worker:
                 self._places.start([_Attempt(self, page).run for page in pages])
             elif pages:
                 ending = await _Attempt(self, pages[0]).run()
-                await ending(0)
+                await ending()
 
     async def _claim(self, claim: Request) -> list[dict[str, Any]]:
         """Claims at most one page for each free place, so that no lease runs out in a queue."""
@@ -155,18 +155,18 @@ class _Attempt:
     async def run(self) -> Ending:
         """Runs the handler, and returns the step that reports its result."""
         if self._worker.is_draining():
-            return lambda _: self._report.release()
+            return self._report.release
         if self._claimed["status"] == 404:  # a deleted stream has no lease
             return _nothing
         if self._claimed["status"] != 200:
-            return lambda _: self._report.fail(self._claimed["detail"])
+            return lambda: self._report.fail(self._claimed["detail"])
         if cause := self._claimed.get(UNDECODABLE):
-            return lambda _: self._report.fail(cause)
+            return lambda: self._report.fail(cause)
         page = page_of(self._claimed)
         if page.skipped:
             self._report.warn(f"{page.skipped} appends were gone before a worker got them")
         if not page.values and not page.data:
-            return self._report.store
+            return self._report.done()
         kind, verdict = AsyncJob if self._cluster.runtime.loop() else Job, self._verdict
         try:
             failure = await self._handle(
@@ -179,28 +179,28 @@ class _Attempt:
 
     def _ending(self, failure: Exception | None) -> Ending:
         if self._stopped_by == "drain":
-            return lambda _: self._report.release()
+            return self._report.release
         if self._stopped_by == "time limit":
-            return lambda _: self._report.fail("the time limit has ended the work")
+            return lambda: self._report.fail("the time limit has ended the work")
         if self._stopped_by == "lease":
             return _nothing
         if failure is not None:  # an exception can be false, such as an empty list
-            return lambda _: self._report.fail(describe(failure), failure)
+            return lambda: self._report.fail(describe(failure), failure)
         # A position would end the job without its writes. The master ignores the failure of a job that is done.
         if self._verdict.is_finishing:
-            return lambda _: self._report.fail("the handler has not awaited job.finish")
+            return lambda: self._report.fail("the handler has not awaited job.finish")
         if wait := self._verdict.wait:
-            return lambda _: self._report_wait(wait)
+            return lambda: self._report_wait(wait)
         if self._verdict.is_in_doubt:
-            return lambda _: self._report.fail("the outcome of job.finish is unknown")
-        return self._report.store
+            return lambda: self._report.fail("the outcome of job.finish is unknown")
+        return self._report.done()
 
     def _ending_after_finish(self, failure: Exception | None) -> Ending:
         if conflict := self._verdict.conflict:
             self._report.warn(f"the position was not stored: {conflict}")
         if failure is not None and failure is not conflict:
             self._report.warn(f"the job is done, but its handler has then failed: {describe(failure)}", failure)
-        return self._report.store if self._verdict.needs_position else _nothing
+        return self._report.done() if self._verdict.needs_position else _nothing
 
     async def _commit(self, writes: Writes, deadline: float | None) -> Committed:
         position = Position(self._claimed["name"], self._worker.reader, self._claimed["from"], self._claimed["next"])
@@ -303,7 +303,7 @@ def _require_count(option: str, value: object) -> None:
         raise ValueError(f"{option} must be at least 1, not {value}")
 
 
-async def _nothing(linger: float) -> None:
+async def _nothing() -> None:
     """Ends a job that has no lease."""
 
 

@@ -162,17 +162,21 @@ class SharedWritesTest {
   }
 
   @Test
+  void whileAProxyHasNoServerForTheRouteWritesGoAlone() throws Exception {
+    route = _ -> new Response(502, "text/html", "<html>", Map.of());
+    atOnce(1, this::appendOrLoseResponse);
+
+    atOnce(3, i -> assertThat(append("s" + i)).isEqualTo("end-s" + i));
+    route = this::results;
+    atOnce(3, i -> append("later" + i));
+
+    assertThat(shared()).map(Request::body).anyMatch(body -> body.contains("later"));
+  }
+
+  @Test
   void afterAPageInPlaceOfResultsLaterWritesGoAlone() throws Exception {
     route = _ -> new Response(200, "text/html", "<html>", Map.of());
-    atOnce(
-        1,
-        i -> {
-          try {
-            append("s" + i);
-          } catch (ClientException e) {
-            assertThat(e.isOutcomeUnknown()).isTrue();
-          }
-        });
+    atOnce(1, this::appendOrLoseResponse);
     int pages = shared().size();
 
     atOnce(1, i -> assertThat(append("s" + i)).isEqualTo("end-s" + i));
@@ -291,6 +295,14 @@ class SharedWritesTest {
       for (var result : threads.invokeAll(callers)) {
         result.get();
       }
+    }
+  }
+
+  private void appendOrLoseResponse(int caller) {
+    try {
+      append("s" + caller);
+    } catch (ClientException e) {
+      assertThat(e.isOutcomeUnknown()).isTrue();
     }
   }
 

@@ -8,6 +8,8 @@ import org.jspecify.annotations.Nullable;
  * executed the request.
  */
 public final class LostAnswerException extends ClientException {
+  private boolean isFromProxy;
+
   LostAnswerException(URI url, String why, @Nullable Throwable cause) {
     super("no answer from " + url + ": " + why, cause);
   }
@@ -16,11 +18,23 @@ public final class LostAnswerException extends ClientException {
     super(message, cause);
   }
 
+  /** Returns the failure for a status that a proxy may send after it has passed the request on. */
+  static LostAnswerException ofProxy(URI url, int status) {
+    var failure =
+        new LostAnswerException(url, "a proxy answered instead (HTTP " + status + ")", null);
+    failure.isFromProxy = true;
+    return failure;
+  }
+
   /** Returns the failure of a write whose outcome no further attempt could find out. */
   static LostAnswerException unknown(String why) {
     var failure = new LostAnswerException("the outcome is unknown: " + why, null);
     failure.setFinal(true);
     failure.setKeyUnreliable();
     return failure;
+  }
+
+  boolean isFromProxy() {
+    return isFromProxy;
   }
 }

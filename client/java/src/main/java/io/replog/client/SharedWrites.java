@@ -38,6 +38,9 @@ final class SharedWrites {
 
   private volatile @Nullable Moment refused;
 
+  /** A proxy has answered the last shared request, so it may have no server for this route. */
+  private volatile boolean needsProbe;
+
   /** Converts a write's element of {@code results}, or throws its error. */
   interface ResultReader<T> {
     T read(Json result) throws ClientException;
@@ -119,10 +122,11 @@ final class SharedWrites {
 
   private List<Outcome> sendTogether(List<byte[]> writes) {
     try {
-      if (!isRefused()) {
+      if (!isRefused() && (!needsProbe || reachesNode())) {
         return post(writes).stream().<Outcome>map(Outcome.Answered::new).toList();
       }
     } catch (ClientException e) {
+      needsProbe = e instanceof LostAnswerException lost && lost.isFromProxy();
       // a proxy may also answer the route with a page and 200
       if (refusesRoute(e) || e instanceof BadAnswerException) {
         refused = Moment.now();
@@ -134,14 +138,25 @@ final class SharedWrites {
     return Collections.nCopies(writes.size(), new Outcome.Alone());
   }
 
+  /** Sends a request without writes, so that no further caller risks an unknown outcome. */
+  private boolean reachesNode() {
+    try {
+      var _ = post(List.of());
+      needsProbe = false;
+    } catch (ClientException e) {
+      needsProbe = e instanceof LostAnswerException || e instanceof UnreachableException;
+    }
+    return !needsProbe;
+  }
+
   private List<Json> post(List<byte[]> writes) throws ClientException {
     var body = new ByteArrayOutputStream();
-    body.writeBytes("{\"writes\":".getBytes(UTF_8));
-    char separator = '[';
-    for (byte[] write : writes) {
-      body.write(separator);
-      body.writeBytes(write);
-      separator = ',';
+    body.writeBytes("{\"writes\":[".getBytes(UTF_8));
+    for (int i = 0; i < writes.size(); i++) {
+      if (i > 0) {
+        body.write(',');
+      }
+      body.writeBytes(writes.get(i));
     }
     body.writeBytes("]}".getBytes(UTF_8));
     HttpResponse<InputStream> response =

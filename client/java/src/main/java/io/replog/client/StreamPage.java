@@ -19,12 +19,13 @@ import java.util.regex.Pattern;
 public record StreamPage(
     byte[] data, String contentType, String nextOffset, boolean upToDate, boolean closed) {
 
+  private static final Pattern JSON = Pattern.compile("(?is)\\s*application/json\\s*(;.*)?");
   private static final Pattern CHARSET =
       Pattern.compile("(?i);\\s*charset\\s*=\\s*[\"']?([\\w.:+-]+)");
 
   /** Returns whether a stream of this type has JSON values rather than bytes. */
   public static boolean isJson(String contentType) {
-    return contentType.matches("(?is)\\s*application/json\\s*(;.*)?");
+    return JSON.matcher(contentType).matches();
   }
 
   /** Returns the charset that a type names. That of JSON, and an unknown one, is UTF-8. */

@@ -385,7 +385,7 @@ final class Transport implements AutoCloseable {
       return new ProblemException(new Problem(status, "", refusal, null, Map.of()));
     }
     return mayFollowForwarding(status)
-        ? new LostAnswerException(url, "a proxy answered instead (HTTP " + status + ")", null)
+        ? LostAnswerException.ofProxy(url, status)
         : badAnswer(response, why);
   }
 

@@ -30,10 +30,14 @@ public final class TransferInvariants {
   private record End(String offset, long balance) {}
 
   private final Map<String, List<End>> ends = new HashMap<>();
+
+  /** The sequence of each stream's last {@code create} or {@code state}. */
+  private final Map<String, Long> anchors = new HashMap<>();
+
+  private final Set<String> restated = new HashSet<>();
   private final Set<String> stored = new HashSet<>();
   private final Set<String> transfers = new HashSet<>();
   private final Set<String> refused = new HashSet<>();
-  private long lastState;
 
   TransferInvariants() {
     ACCOUNTS.forEach(
@@ -54,7 +58,12 @@ public final class TransferInvariants {
     if (text == null || !text.name().startsWith(PREFIX)) {
       return;
     }
-    lastState = text.is("state") ? entry.sequence() : lastState;
+    if (text.is("create") || text.is("state")) {
+      anchors.put(text.name(), entry.sequence());
+    }
+    if (text.is("state")) {
+      restated.add(text.name());
+    }
     if (!text.is("append")) {
       return;
     }
@@ -89,10 +98,20 @@ public final class TransferInvariants {
 
   /**
    * Checks the rows that the readers of a node get at one moment. A node that replays a trimmed or
-   * compacted log has a row only from its {@code state} entry on, and is not up to date before.
+   * compacted log has a row only from its {@code state} entry on, and is not up to date before. So
+   * the check passes over a table that lacks a row, but only until the node has applied that entry.
    */
   void checkTable(String node, long applied, Function<String, StreamRow> rows) {
-    if (applied < lastState) {
+    boolean lacksRow = false;
+    for (Map.Entry<String, Long> anchor : anchors.entrySet()) {
+      if (rows.apply(anchor.getKey()) == null) {
+        if (applied >= anchor.getValue()) {
+          throw new Violation("T1", node + " lacks the row of " + anchor.getKey());
+        }
+        lacksRow |= restated.contains(anchor.getKey());
+      }
+    }
+    if (lacksRow) {
       return;
     }
     long sum = 0;

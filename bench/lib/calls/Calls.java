@@ -4,7 +4,9 @@ import io.replog.client.Claim;
 import io.replog.client.NamedStream;
 import io.replog.client.Read;
 import io.replog.client.ReplogClient;
+import io.replog.client.Wait;
 import io.replog.client.Worker;
+import io.replog.client.Write;
 import java.lang.management.ManagementFactory;
 import redis.clients.jedis.DefaultJedisClientConfig;
 import redis.clients.jedis.Jedis;
@@ -38,8 +40,8 @@ void main(String[] args) throws Exception {
     String[] words = line.split(" ");
     String call = words[1];
     int callers = Integer.parseInt(words[2]);
-    if (call.equals("work") || call.equals("queue")) {
-      IO.println(work(callers, words[4]));
+    if (List.of("work", "queue", "finish", "defer", "park").contains(call)) {
+      IO.println(work(call, callers, words[4]));
       continue;
     }
     List<Call> calls = new ArrayList<>();
@@ -81,11 +83,17 @@ long repeat(List<Call> calls, double seconds) throws Exception {
 }
 
 /** Leaves the end of the worker out of the time, because the worker lets its last claim wait. */
-String work(int concurrency, String prefix) throws Exception {
+String work(String call, int concurrency, String prefix) throws Exception {
   var options = Worker.Options.DEFAULT.withConcurrency(concurrency).withClaims(Claim.Options.DEFAULT.withLimit(1));
   var unhandled = new CountDownLatch(JOBS);
-  Worker worker = client.worker("bench", prefix, options, _ -> {
+  Worker worker = client.worker("bench", prefix, options, job -> {
     unhandled.countDown();
+    switch (call) {
+      case "finish" -> job.finish(List.of(appendTo(names.incrementAndGet() % 256)));
+      case "defer" -> throw Wait.delay(Duration.ofDays(1));
+      case "park" -> throw Wait.park("bench");
+      default -> {}
+    }
     return Claim.Result.DONE;
   });
   var run = new FutureTask<>(() -> {
@@ -106,6 +114,10 @@ String work(int concurrency, String prefix) throws Exception {
   return figures;
 }
 
+Write appendTo(long number) {
+  return Write.append("calls/" + number, NamedStream.AppendOptions.NONE, JSON, VALUE);
+}
+
 Call ofReplog(String call, int caller, String prefix) {
   NamedStream own = client.stream("calls/" + caller);
   NamedStream read = client.stream("short/" + caller);
@@ -113,6 +125,7 @@ Call ofReplog(String call, int caller, String prefix) {
   return switch (call) {
     case "append" -> () -> own.append(JSON, VALUE);
     case "add" -> () -> client.stream(prefix + names.incrementAndGet()).appendWith(creating, JSON, VALUE);
+    case "commit" -> () -> client.commit(List.of(appendTo(caller), appendTo(255 - caller)));
     case "read" -> () -> read.read(NamedStream.BEGINNING, page -> page.jsonValues());
     case "last" -> () -> read.readLast(10, page -> page.jsonValues());
     case "info" -> read::info;

@@ -44,13 +44,20 @@ function repeat({ callers, seconds }, call, weight = 1) {
   });
 }
 
-/** @type {Measurement} */
-function workInReplog({ callers, prefix }) {
+/**
+ * @param {Run} run
+ * @param {(job: import("replog").ClaimedJob<unknown>) => Promise<unknown> | void} handle
+ */
+function workInReplog({ callers, prefix }, handle = () => {}) {
   const own = new Client({ urls });
   const end = new AbortController();
   let count = 0;
   // the signal ends the open claim, and work returns when the last position is stored
-  const handler = () => void (++count === JOBS && end.abort());
+  /** @type {typeof handle} */
+  const handler = async (job) => {
+    await handle(job);
+    if (++count === JOBS) end.abort();
+  };
   return timed(() => own.work("bench", prefix, handler, { concurrency: callers, signal: end.signal }).then(() => count));
 }
 
@@ -88,6 +95,13 @@ const SYSTEMS = {
     },
     work: workInReplog,
     queue: workInReplog,
+    commit: (run) => repeat(run, (caller) => client.commit([caller, 255 - caller].map((i) => ({ stream: `calls/${i}`, append: [VALUE] })))),
+    finish(run) {
+      let next = 0;
+      return workInReplog(run, (job) => job.finish([{ stream: `calls/${next++ % 256}`, append: [VALUE] }]));
+    },
+    defer: (run) => workInReplog(run, (job) => job.defer({ delayMs: 86_400_000 })),
+    park: (run) => workInReplog(run, (job) => job.park("bench")),
     read: (run) => repeat(run, async (caller) => assert.equal((await client.read(`short/${caller}`)).values.length, 20)),
     last: (run) => repeat(run, async (caller) => assert.equal((await client.read(`short/${caller}`, { last: 10 })).values.length, 10)),
     info: (run) => repeat(run, (caller) => client.info(`short/${caller}`)),

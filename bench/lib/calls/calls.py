@@ -61,6 +61,7 @@ def of_replog(call: str, caller: int, prefix: str) -> Call:
     calls: dict[str, Call] = {
         "append": lambda: result(client.append(f"calls/{caller}", VALUE)),
         "add": lambda: result(client.append(f"{prefix}{caller}-{next(numbers)}", VALUE, create=True)),
+        "commit": lambda: result(client.commit([replog.Write(f"calls/{i}", [VALUE]) for i in (caller, 255 - caller)])),
         "read": lambda: result(client.read(f"short/{caller}")),
         "last": lambda: result(client.read(f"short/{caller}", last=10)),
         "info": lambda: result(client.info(f"short/{caller}")),
@@ -122,14 +123,19 @@ def repeat(calls: list[Call], seconds: float) -> int:
         return sum(threads.map(run_blocking, map(run, calls)))
 
 
-def work(prefix: str, concurrency: int) -> float:
+def work(call: str, prefix: str, concurrency: int) -> float:
     """Returns when the last job was finished. The worker itself ends later, after its open claim."""
     worker: Any = (replog.AsyncClient if IS_ASYNC else replog.Client)(URL)
     numbers, all_handled = itertools.count(1), asyncio.Event()
 
-    def handle(job: replog.Job) -> None:
-        if next(numbers) == JOBS:
+    def handle(job: replog.Job) -> object:
+        if (number := next(numbers)) == JOBS:
             loop.call_soon_threadsafe(all_handled.set)
+        if call == "defer":
+            job.defer(86_400)
+        elif call == "park":
+            job.park("bench")
+        return job.finish([replog.Write(f"calls/{number % 256}", [VALUE])]) if call == "finish" else None
 
     async def run() -> float:
         start: Call = functools.partial(worker.work, "bench", prefix, handle, concurrency=concurrency)
@@ -154,8 +160,8 @@ def has_jobs(prefix: str) -> bool:
 for line in sys.stdin:
     system, call, callers, seconds, prefix = line.split()
     began, cpu = time.perf_counter(), time.process_time()
-    if call in ("work", "queue"):
-        count, ended = JOBS, work(prefix, int(callers))
+    if call in ("work", "queue", "finish", "defer", "park"):
+        count, ended = JOBS, work(call, prefix, int(callers))
     else:
         calls = [(of_replog if system == "replog" else of_redis)(call, caller, prefix) for caller in range(int(callers))]
         count, ended = repeat(calls, float(seconds)) * (MESSAGES if call == "messages" else 1), time.perf_counter()

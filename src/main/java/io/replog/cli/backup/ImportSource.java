@@ -1,7 +1,10 @@
 package io.replog.cli.backup;
 
+import static java.util.Objects.requireNonNull;
+
 import io.replog.cli.terminal.CommandFailedException;
 import io.replog.core.Entry;
+import io.replog.core.stream.ImportMark;
 import io.replog.core.stream.Renumbering;
 import io.replog.core.stream.StreamEntry;
 import io.replog.core.stream.StreamRow;
@@ -20,9 +23,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * The entries of an export as {@link ImportCommand} sends them. An export shows no frames, so this
  * class finds the stream frames again, and corrects their links if the log had holes. It also notes
- * the streams whose beginning the file lacks.
+ * the streams whose beginning the file lacks. An {@link ImportMark} encloses the entries that a
+ * compacted log needs until its streams are whole.
  */
 final class ImportSource {
+  private enum Mark {
+    NOT_YET,
+    CREATED,
+    DELETED
+  }
+
   private final ExportedLines lines;
   private final Renumbering numbers = new Renumbering();
   private final KeptFrames entries;
@@ -36,6 +46,13 @@ final class ImportSource {
 
   /** The entries that the current stream frame still has to have. */
   private int restOfFrame;
+
+  private Mark mark = Mark.NOT_YET;
+
+  /** The entry that follows the mark's creation. */
+  private @Nullable Entry afterMark;
+
+  private @Nullable Entry last;
 
   /** True while the entries may be the end of a stream frame that began before the file. */
   private boolean mayEndFrame = true;
@@ -56,7 +73,14 @@ final class ImportSource {
 
   /** Returns the next entry, null at the end. */
   @Nullable Entry next() throws IOException {
-    Entry entry = entries.next();
+    if (mark == Mark.CREATED && afterMark == null && !isInsideFrame() && !lines.needsMore()) {
+      mark = Mark.DELETED;
+      numbers.insertBefore(requireNonNull(last).sequence() + 1);
+      return KeptFrames.changed(last, StreamEntry.KEY, ImportMark.deletion());
+    }
+    Entry entry = afterMark == null ? entries.next() : afterMark;
+    afterMark = null;
+    last = entry;
     if (entry == null) {
       return null;
     }
@@ -76,6 +100,12 @@ final class ImportSource {
       throw new CommandFailedException(
           "in %s, entry %d has a key, but lies inside the write of a stream"
               .formatted(name, entry.sequence()));
+    }
+    if (mark == Mark.NOT_YET && beginsStreamFrame(entry) && lines.needsMore()) {
+      mark = Mark.CREATED;
+      afterMark = entry;
+      numbers.insertBefore(entry.sequence());
+      return KeptFrames.changed(entry, StreamEntry.KEY, ImportMark.creation());
     }
     if (beginsStreamFrame(entry)) {
       restOfFrame = StreamEntry.frameLength(entry.payload());

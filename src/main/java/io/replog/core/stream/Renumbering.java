@@ -33,6 +33,10 @@ public final class Renumbering {
   }
 
   private final NavigableMap<Long, Page> pages = new TreeMap<>();
+
+  /** The sequences before which the import adds an entry of its own. */
+  private final List<Long> insertions = new ArrayList<>();
+
   private long count;
   private long wholeFrom = Long.MAX_VALUE;
 
@@ -51,8 +55,13 @@ public final class Renumbering {
     wholeFrom = Math.min(wholeFrom, sequence);
   }
 
+  /** Leaves one number free before a sequence. */
+  public void insertBefore(long sequence) {
+    insertions.add(sequence);
+  }
+
   public boolean survives(long sequence) {
-    return numberFrom(sequence + 1) > numberFrom(sequence);
+    return rank(sequence + 1) > rank(sequence);
   }
 
   /**
@@ -92,8 +101,12 @@ public final class Renumbering {
         });
   }
 
-  /** Returns the new number of the first survivor at or after a sequence. */
+  /** Returns the new number of the first entry at or after a sequence. */
   public long numberFrom(long sequence) {
+    return rank(sequence) + insertions.stream().filter(place -> place <= sequence).count();
+  }
+
+  private long rank(long sequence) {
     if (sequence >= wholeFrom) {
       return count + 1 + sequence - wholeFrom;
     }

@@ -29,6 +29,11 @@ public final class Doubts {
       case Doubt.CallFailed(int status) ->
           withoutMaster("its request to the master has ended with status " + status);
       case Doubt.NoQuorum(int needed, int available) -> Problem.noQuorum(needed, available);
+      case Doubt.Importing() ->
+          new Problem(
+              Kind.BEHIND,
+              "the streams are incomplete until 'replog import' has finished; if it has stopped,"
+                  + " repeat that command");
       case Doubt.Overloaded() -> new Problem(Kind.OVERLOADED, "too many reads wait for a quorum");
     };
   }

@@ -17,6 +17,9 @@ public sealed interface Doubt extends MasterCalls.Reply {
   /** The node is the active master, and too few secondaries have answered. */
   record NoQuorum(int needed, int available) implements Doubt {}
 
+  /** The import of a compacted log is unfinished, so the table may have a part of a commit. */
+  record Importing() implements Doubt {}
+
   /** Too many reads wait for a quorum. */
   record Overloaded() implements Doubt {}
 }

@@ -1,6 +1,7 @@
 package io.replog.node.read;
 
 import io.replog.core.NodeRole;
+import io.replog.core.stream.ImportMark;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
 import io.replog.node.api.Node;
@@ -174,8 +175,9 @@ public final class ReadIndex {
   }
 
   private View view(@Nullable Doubt doubt, int resetsBefore) {
-    return new View(
-        node.streams(), rows, resets == resetsBefore ? doubt : new Doubt.Late(), resetsBefore);
+    Doubt why = resets == resetsBefore ? doubt : new Doubt.Late();
+    boolean isImporting = node.streams().row(ImportMark.NAME) != null;
+    return new View(node.streams(), rows, isImporting ? new Doubt.Importing() : why, resetsBefore);
   }
 
   /** Counts the use again, because this node may not have known the stream at the arrival. */

@@ -17,6 +17,7 @@ import io.replog.core.Hash;
 import io.replog.core.HashChain;
 import io.replog.core.LogStart;
 import io.replog.core.WriteConcern;
+import io.replog.core.stream.ImportMark;
 import io.replog.core.stream.Links;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.RowChange;
@@ -311,13 +312,13 @@ class CompactedBackupTest {
                   Records.with(
                       target.node.cluster(),
                       "firstSequence",
-                      2L,
+                      3L,
                       "committedSequence",
                       Long.MAX_VALUE));
             });
 
     assertThat(replog(1, target, "import", file.toString(), "--renumber"))
-        .contains("deleted the entries before 2", "among them live");
+        .contains("deleted the entries before 3", "among them live");
     trimmed.join();
   }
 
@@ -374,7 +375,8 @@ class CompactedBackupTest {
     }
     assertThat(plain).isEqualTo(messages);
     StreamRow row = imported.get("live");
-    assertThat(row.tail().first()).isEqualTo(1);
+    assertThat(row.tail().first()).as("the entry after the mark").isEqualTo(2);
+    assertThat(imported.get(ImportMark.NAME)).isNull();
     Offset at = Offset.BEGINNING;
     for (String expected : appends) {
       Links.Page page = Links.page(row, at, 1, 1, sequence -> log.get((int) sequence - 1));

@@ -5,8 +5,8 @@ import math
 import threading
 import time
 from collections.abc import Awaitable, Callable, Sequence
+from dataclasses import dataclass
 from functools import partial
-from typing import NamedTuple
 
 from ._cluster import Cluster
 from ._crews import Tasks, Threads
@@ -19,7 +19,8 @@ type Handling = Callable[[], Awaitable[Ending]]
 _LINGER = 0.005  # the short jobs of one claim end within this time, and so share their next requests
 
 
-class Done(NamedTuple):
+@dataclass(slots=True)
+class Done:
     """The ending that stores a job's position."""
 
     write: bytes

@@ -1,6 +1,5 @@
 package io.replog.http.stream;
 
-
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.MutableHttpResponse;
 import io.replog.history.ReadExecutor;

@@ -201,21 +201,22 @@ class DashboardHeaderIT {
     }
   }
 
-  /** An append that fails is sent again, so a header must not be green beside errors either. */
+  /**
+   * Looks at the headers only after the limit, because a header may turn green again before it. An
+   * append that fails is sent again, so a header must not be green beside errors either.
+   */
   private void assertAnAppendSucceedsOrNoHeaderIsGreen(String which) {
     long deadline = System.nanoTime() + LIMIT.toNanos();
     CompletableFuture<Boolean> append = append();
-    while (true) {
-      boolean isLate = System.nanoTime() - deadline > 0;
-      if (pages.stream().noneMatch(DashboardHeaderIT::isGreen) || append.getNow(false)) {
-        return;
-      }
-      assertThat(isLate).as("a header is green after %s with %s", LIMIT, which).isFalse();
+    while (System.nanoTime() - deadline < 0 && !append.getNow(false)) {
       if (append.isDone() && !append.join()) {
         append = append();
       }
       page.waitForTimeout(100);
     }
+    assertThat(pages.stream().anyMatch(DashboardHeaderIT::isGreen) && !append.getNow(false))
+        .as("a header is green after %s with %s", LIMIT, which)
+        .isFalse();
   }
 
   /** Waits until all nodes work, so that no case profits from the trouble of the one before. */

@@ -166,7 +166,7 @@ function draw() {
 /** The faults that Present mode offers: a name, whether it is in force, and what to change. */
 const QUICK = [
   ['Cut off', (faults) => faults.partitionedFrom.length > 0, (on, others) => ({ partitionedFrom: on ? others : [] })],
-  ['Slow', (faults) => faults.delayMs > 0, (on) => ({ delayMs: on ? 2000 : 0 })],
+  ['Slow', (faults, startDelayMs) => faults.delayMs > startDelayMs, (on, _, startDelayMs) => ({ delayMs: startDelayMs + (on ? 2000 : 0) })],
   ['Disk full', (faults) => faults.diskFull, (on) => ({ diskFull: on })],
 ];
 
@@ -190,10 +190,11 @@ function drawQuick() {
       },
     }, ids.map((one) => h('option', { value: one, selected: one === id }, one))),
     QUICK.map(([name, isOn, change], i) => {
-      const on = Boolean(faults && isOn(faults));
+      const startDelayMs = startDelayOf(id) ?? 0;
+      const on = Boolean(faults && isOn(faults, startDelayMs));
       return h('button', {
         type: 'button', class: 'second', id: `quick-${i}`, disabled: !faults || lacksRole(), 'aria-pressed': String(on),
-        onclick: () => put(id, { ...inForce.get(id), ...change(!on, ids.filter((other) => other !== id)) }),
+        onclick: () => put(id, { ...inForce.get(id), ...change(!on, ids.filter((other) => other !== id), startDelayMs) }),
       }, name);
     }),
     h('button', { type: 'button', class: 'second', id: 'quick-end', disabled: faulty.length === 0 || lacksRole(), onclick: () => mayChange() && ids.forEach(reset) }, 'End faults'),

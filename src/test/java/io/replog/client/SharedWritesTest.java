@@ -168,7 +168,7 @@ class SharedWritesTest {
 
     atOnce(3, i -> assertThat(append("s" + i)).isEqualTo("end-s" + i));
     route = this::results;
-    atOnce(3, i -> append("later" + i));
+    atOnce(20, i -> append("later" + i));
 
     assertThat(shared()).map(Request::body).anyMatch(body -> body.contains("later"));
   }

@@ -110,7 +110,7 @@ public final class StreamApplier {
 
   /** Returns whether the table has a stream, or has had one since this node's start. */
   public boolean hasHadStream() {
-    return hasAppliedStream || size > 0;
+    return hasAppliedStream;
   }
 
   public boolean isEmpty() {
@@ -315,6 +315,7 @@ public final class StreamApplier {
       hasClockRow = change.name().equals(StreamRow.CLOCK) ? change.after() != null : hasClockRow;
     }
     size = table.size() - (hasClockRow ? 1 : 0);
+    hasAppliedStream |= size > 0;
     memoryBytes = table.memoryBytes();
     producerBytes = table.producerBytes();
     for (StreamTable.Applied change : changes) {

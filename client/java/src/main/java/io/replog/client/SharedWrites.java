@@ -1,5 +1,6 @@
 package io.replog.client;
 
+import java.util.concurrent.atomic.AtomicBoolean;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.client.WriteLane.Outcome;
@@ -40,6 +41,8 @@ final class SharedWrites {
 
   /** A proxy has answered the last shared request, so it may have no server for this route. */
   private volatile boolean needsProbe;
+
+  private final AtomicBoolean isProbing = new AtomicBoolean();
 
   /** Converts a write's element of {@code results}, or throws its error. */
   interface ResultReader<T> {
@@ -122,7 +125,11 @@ final class SharedWrites {
 
   private List<Outcome> sendTogether(List<byte[]> writes) {
     try {
-      if (!isRefused() && (!needsProbe || reachesNode())) {
+      if (needsProbe) {
+        if (isProbing.compareAndSet(false, true)) {
+          Thread.ofVirtual().name("replog-probe").start(this::probe);
+        }
+      } else if (!isRefused()) {
         return post(writes).stream().<Outcome>map(Outcome.Answered::new).toList();
       }
     } catch (ClientException e) {
@@ -139,14 +146,15 @@ final class SharedWrites {
   }
 
   /** Sends a request without writes, so that no further caller risks an unknown outcome. */
-  private boolean reachesNode() {
+  private void probe() {
     try {
       var _ = post(List.of());
       needsProbe = false;
     } catch (ClientException e) {
       needsProbe = e instanceof LostAnswerException || e instanceof UnreachableException;
+    } finally {
+      isProbing.set(false);
     }
-    return !needsProbe;
   }
 
   private List<Json> post(List<byte[]> writes) throws ClientException {

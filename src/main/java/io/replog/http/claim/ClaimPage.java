@@ -72,7 +72,8 @@ final class ClaimPage implements Claim.Pages {
 
   /**
    * Loads one page after the other. After a page that fails, the later ones fail unread. The thread
-   * that has read a page begins the next, because a change of threads takes longer than a read.
+   * that has read a page begins the next, because a change of threads takes longer than a read. The
+   * node's thread thus copies pages from the cache, up to {@link #MAX_BYTES}.
    */
   @Override
   public CompletableFuture<Claim.Extent> readMore(StreamRow row, Offset from, Claim.Width width) {

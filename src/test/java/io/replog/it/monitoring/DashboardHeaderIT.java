@@ -188,6 +188,7 @@ class DashboardHeaderIT {
         List.of(
             cluster.masters(),
             List.of(cluster.secondary(0)),
+            List.of(cluster.master(), cluster.secondary(0)),
             cluster.secondaries(),
             cluster.nodes())) {
       awaitGreen();

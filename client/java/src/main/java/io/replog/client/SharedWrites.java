@@ -94,11 +94,14 @@ final class SharedWrites {
     if (!isEnabled || isRefused() || Thread.currentThread().isInterrupted()) {
       return alone.sendTo(node);
     }
-    byte[] write = Json.write(members).getBytes(UTF_8);
-    if (write.length > MAX_WRITE_BYTES) {
-      return alone.sendTo(node);
+    WriteLane.Attempt attempt = lane.enterIfIdle();
+    if (attempt == null) {
+      byte[] write = Json.write(members).getBytes(UTF_8);
+      if (write.length > MAX_WRITE_BYTES) {
+        return alone.sendTo(node);
+      }
+      attempt = lane.enter(write);
     }
-    WriteLane.Attempt attempt = lane.enter(write);
     try {
       return switch (attempt.await()) {
         case Outcome.Alone _ -> alone.sendTo(node);

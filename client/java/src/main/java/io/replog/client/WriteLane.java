@@ -62,6 +62,11 @@ final class WriteLane {
     return attempt;
   }
 
+  /** Like {@link #enter} for an attempt that goes alone at once, and so needs no JSON. Or null. */
+  synchronized @Nullable Attempt enterIfIdle() {
+    return waiting.isEmpty() && underWay.isEmpty() ? enter(new byte[0]) : null;
+  }
+
   /** One write of one caller. */
   final class Attempt {
     private final byte[] write;

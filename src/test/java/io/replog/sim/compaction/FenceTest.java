@@ -65,6 +65,16 @@ class FenceTest {
   }
 
   @Test
+  void aFirstStreamThatIsDeletedAtOnceBeginsCompaction() {
+    run.start();
+    write(new StreamWrite.Create("brief", false, "x", false, null, null, false).request(null));
+    write(new StreamWrite.Delete("brief").request(null));
+    run.pass(Duration.ofSeconds(15));
+
+    assertThat(run.cluster().nodes()).allMatch(node -> node.state().usesKeptFiles());
+  }
+
+  @Test
   void aStartWithoutASavedCatalogEntryReplaysOnlyIfTheLogMayHaveOne() {
     SimNode node = run.node("secondary-0");
     run.start();

@@ -1,7 +1,6 @@
 package io.replog.core.stream;
 
 import java.util.HexFormat;
-import java.util.regex.Pattern;
 
 /**
  * A position between two appends of a stream, such as {@code 0000000000000006-27e6437b}. The texts
@@ -14,8 +13,8 @@ public record Offset(long n, int sum) {
   /** The beginning of every stream. A read does not check its sum. */
   public static final Offset BEGINNING = new Offset(0, 0);
 
-  private static final Pattern TEXT = Pattern.compile("[0-9]{16}-[0-9a-f]{8}");
   private static final int DIGITS = 16;
+  private static final int SUM_DIGITS = 8;
   private static final long LIMIT = 10_000_000_000_000_000L;
 
   /** The beginning on the protocol's reference server, which some clients build themselves. */
@@ -36,12 +35,22 @@ public record Offset(long n, int sum) {
     if (text.equals("-1") || text.equals(FOREIGN_BEGINNING)) {
       return BEGINNING;
     }
-    if (!TEXT.matcher(text).matches()) {
+    if (!isWellFormed(text)) {
       throw new IllegalArgumentException(
           "an offset is -1 or a value of Stream-Next-Offset, such as 0000000000000006-27e6437b");
     }
     return new Offset(
         Long.parseLong(text, 0, DIGITS, 10), HexFormat.fromHexDigits(text.substring(DIGITS + 1)));
+  }
+
+  private static boolean isWellFormed(String text) {
+    boolean isValid = text.length() == DIGITS + 1 + SUM_DIGITS;
+    for (int i = 0; isValid && i < text.length(); i++) {
+      char c = text.charAt(i);
+      isValid =
+          i == DIGITS ? c == '-' : (c >= '0' && c <= '9') || (i > DIGITS && c >= 'a' && c <= 'f');
+    }
+    return isValid;
   }
 
   /** The text has no underscore, because the Yjs server adds 1 to a number behind one. */

@@ -141,6 +141,14 @@ final class ClaimLeaseModel {
     newest.keySet().removeIf(place -> place.master().equals(node) && place.key().equals(key));
   }
 
+  /** A reset to the present position has cleared the attempts in a node's table. */
+  void resetInPlace(SimNode master, Reading key) {
+    Newest lease = newest.get(new Place(master.node(), master.activeEpoch(), key));
+    if (lease != null) {
+      lease.failures = 0;
+    }
+  }
+
   /** Checks a pool over all streams, once its workers have left and their leases have ended. */
   void checkQuiet(SimNode master, PoolView.Totals pool) {
     Stream<String> inMemory =

@@ -484,6 +484,9 @@ public final class ClaimRun {
           leases.moved(node, key);
         } else if (after.job(reader).attempts() > before.job(reader).attempts()) {
           leases.failed(master, key, after.job(reader));
+        } else if (key.name().equals(RESET)
+            && after.job(reader).attempts() < before.job(reader).attempts()) {
+          leases.resetInPlace(master, key);
         }
       }
     }

@@ -16,7 +16,6 @@ const KEPT = 20_000;
 /** After this many incomplete pages in a row, the page skips to the newest appends. */
 const MOST_BEHIND = 4;
 const CUT = 'The text is cut at its beginning. Press Older for more.';
-const OLD_NODE = 'Older appends need nodes of 0.12.0 or later.';
 
 /** The value of `after` for each page before the shown one, and for that one. */
 let pages = [''];
@@ -173,11 +172,9 @@ function showLast(one, length) {
  */
 async function readOlder({ name, pieces }) {
   const before = pieces[0].start;
-  if (before === null) return OLD_NODE;
   try {
     const { headers, bytes } = await askForBytes(`v1/stream/${encodedName(name)}?last=${LAST}&before=${before}`);
     const start = headers.get('Replog-Start-Offset');
-    if (start === null) return OLD_NODE; // that node has ignored `before`, and has sent the newest appends
     if (start === headers.get('Stream-Next-Offset')) return 'The stream has no older appends.';
     pieces.unshift({ start, bytes, length: 0 });
     return null;

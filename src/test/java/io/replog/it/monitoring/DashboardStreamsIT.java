@@ -20,9 +20,9 @@ import io.replog.it.harness.TestNode;
 import io.replog.it.harness.Wait;
 import java.net.URI;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Map;
-import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
@@ -187,15 +187,19 @@ class DashboardStreamsIT {
     assertThat(text).containsText("é 30");
     write("POST", "story", "text/plain", "the end");
     String shown = text.textContent();
-    pressOlderWith(
-        route -> route.fulfill(new Route.FulfillOptions().setBody("the newest appends")),
-        "Older appends need nodes of 0.12.0 or later.");
-    pressOlderWith(
-        route -> route.fulfill(problem(503, "{\"detail\":\"" + MARKUP + "\"}")),
-        "Loading older appends failed: " + MARKUP);
-    pressOlderWith(
-        route -> route.fulfill(problem(410, "{\"resumeOffset\":\"7\"}")),
-        "The stream has forgotten its older appends.");
+    // one route serves both refusals, because a request can pass a route that has just replaced
+    // another
+    var refusals =
+        new ArrayDeque<>(
+            List.of(
+                problem(503, "{\"detail\":\"" + MARKUP + "\"}"),
+                problem(410, "{\"resumeOffset\":\"7\"}")));
+    page.route(Pattern.compile("before="), route -> route.fulfill(refusals.remove()));
+    page.keyboard().press("Enter");
+    assertThat(note).hasText("Loading older appends failed: " + MARKUP);
+    page.keyboard().press("Enter");
+    assertThat(note).hasText("The stream has forgotten its older appends.");
+    page.unrouteAll();
     assertThat(chromium.newErrors()).hasSize(2).allMatch(error -> error.contains("before="));
     assertThat(text.textContent()).isEqualTo(shown);
 
@@ -263,14 +267,6 @@ class DashboardStreamsIT {
     assertThat(text).hasText(value);
     assertThat(page.locator("#stream-note")).not().containsText("cut");
     assertThat(page.evaluate("document.documentElement.scrollWidth")).isEqualTo(390);
-  }
-
-  /** Presses the focused button while its request gets another response, and awaits the note. */
-  private void pressOlderWith(Consumer<Route> response, String note) {
-    page.route(Pattern.compile("before="), response);
-    page.keyboard().press("Enter");
-    assertThat(page.locator("#stream-note")).hasText(note);
-    page.unrouteAll();
   }
 
   private static Route.FulfillOptions problem(int status, String body) {

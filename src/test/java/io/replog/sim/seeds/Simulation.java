@@ -566,9 +566,13 @@ public final class Simulation {
 
   /** Checks that every disk has all files and little else. */
   private void checkDisks() {
+    long last = invariants.log().last();
     // a backfill rests between its files; checkBound reports one that does not end
     var _ =
         clock.until(AFTERMATH, () -> cluster.masters().stream().noneMatch(Rollouts::lacksFiles));
+    if (invariants.log().last() > last) {
+      awaitLastStep(); // a master judges only the files that it has, so a backfill can cause steps
+    }
     cluster.nodes().stream()
         .filter(SimNode::up)
         .forEach(

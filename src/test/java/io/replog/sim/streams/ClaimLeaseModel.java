@@ -54,6 +54,9 @@ final class ClaimLeaseModel {
 
   private final Set<Begun> begun = new HashSet<>();
 
+  /** The jobs whose worker has sent {@code fail}. Any other job fails only when its lease ends. */
+  private final Set<Job> reported = new HashSet<>();
+
   void leased(SimNode master, Job job) {
     byLease.put(String.join("-", List.of(job.id().split("-", 3)).subList(0, 2)), job);
     Newest last = newest.get(place(master, job));
@@ -98,6 +101,10 @@ final class ClaimLeaseModel {
     return isAdopted;
   }
 
+  void reportsFailure(Job job) {
+    reported.add(job);
+  }
+
   /** A node's table has got a further failed attempt. */
   void failed(SimNode master, Reading key, JobState state) {
     Job job = byLease.get("%x-%x".formatted(state.leaseEpoch(), state.leaseSerial()));
@@ -106,7 +113,12 @@ final class ClaimLeaseModel {
     }
     Place place = new Place(master.node(), master.activeEpoch(), key);
     Newest lease = newest.remove(place);
-    if (job == null || (lease != null && lease.isRunning && lease.job.equals(job))) {
+    if (job == null) {
+      return;
+    } else if (lease != null && lease.isRunning && lease.job.equals(job)) {
+      if (!reported.contains(job) && now(master) < lease.untilNanos) {
+        throw new Violation("C7", "%s lets %s expire before its time".formatted(master.id(), job));
+      }
       return;
     } else if (begun.contains(new Begun(place, job.id()))) {
       throw new Violation("C8", "%s counts a failure of the ended %s".formatted(master.id(), job));

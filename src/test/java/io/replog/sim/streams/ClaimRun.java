@@ -380,6 +380,9 @@ public final class ClaimRun {
   }
 
   private void send(Job job, LeaseAction action, Runnable onRejected) {
+    if (action instanceof LeaseAction.Fail) {
+      leases.reportsFailure(job);
+    }
     act(
         job.key().reader(),
         job.key().name(),

@@ -34,7 +34,7 @@ STOPSIGNAL SIGTERM
 ENTRYPOINT ["/usr/local/bin/replog"]
 CMD ["cluster"]
 
-ARG VERSION=0.13.0
+ARG VERSION=0.14.0
 ARG REVISION=unknown
 LABEL org.opencontainers.image.title="replog" \
       org.opencontainers.image.description="An ordered, replicated, durable log behind a plain HTTP API" \

@@ -6,7 +6,7 @@
 
   <groupId>io.replog</groupId>
   <artifactId>replog</artifactId>
-  <version>0.13.0</version>
+  <version>0.14.0</version>
   <packaging>jar</packaging>
   <name>replog</name>
   <description>A replicated log: one master, its secondaries, every message in one order.</description>

@@ -1,7 +1,7 @@
 # Installs and builds what the parts need. .ci/run reads this file, and sets the variables that it uses.
 # shellcheck shell=bash disable=SC2154
 
-readonly image=replog:0.13.0
+readonly image=replog:0.14.0
 last_release=$(tail -n 1 src/build/releases | cut -d' ' -f1)
 adapter='' is_cluster_up=''
 declare -A prepared # the exit code, by need

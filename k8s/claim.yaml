@@ -9,10 +9,10 @@ metadata:
   name: replog-master
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.13.0
+    helm.sh/chart: replog-0.14.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master

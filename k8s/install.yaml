@@ -23,10 +23,10 @@ metadata:
   name: replog-master
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.13.0
+    helm.sh/chart: replog-0.14.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -53,10 +53,10 @@ metadata:
   name: replog-secondary
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.13.0
+    helm.sh/chart: replog-0.14.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: secondary
@@ -104,10 +104,10 @@ metadata:
   name: replog-master
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.13.0
+    helm.sh/chart: replog-0.14.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -126,10 +126,10 @@ metadata:
   name: replog-secondary
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.13.0
+    helm.sh/chart: replog-0.14.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: secondary
@@ -148,10 +148,10 @@ metadata:
   name: replog-master
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.13.0
+    helm.sh/chart: replog-0.14.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -164,10 +164,10 @@ metadata:
   name: replog-secondary
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.13.0
+    helm.sh/chart: replog-0.14.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: secondary
@@ -180,10 +180,10 @@ metadata:
   name: replog-master
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.13.0
+    helm.sh/chart: replog-0.14.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -216,10 +216,10 @@ metadata:
   name: replog-master
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.13.0
+    helm.sh/chart: replog-0.14.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -241,10 +241,10 @@ metadata:
   name: replog-headless
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.13.0
+    helm.sh/chart: replog-0.14.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: secondary
@@ -269,10 +269,10 @@ metadata:
   name: replog-read
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.13.0
+    helm.sh/chart: replog-0.14.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: secondary
@@ -293,10 +293,10 @@ metadata:
   name: replog
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.13.0
+    helm.sh/chart: replog-0.14.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -319,10 +319,10 @@ metadata:
   name: replog-master
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.13.0
+    helm.sh/chart: replog-0.14.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: master
@@ -343,7 +343,7 @@ spec:
   template:
     metadata:
       labels:
-        replog.io/template: "44d507435a"
+        replog.io/template: "e45aec0690"
         app.kubernetes.io/name: replog
         app.kubernetes.io/instance: replog
         app.kubernetes.io/component: master
@@ -395,7 +395,7 @@ spec:
               app.kubernetes.io/instance: replog
       containers:
         - name: replog
-          image: "replog:0.13.0"
+          image: "replog:0.14.0"
           imagePullPolicy: IfNotPresent
           args: [master]
           env:
@@ -532,10 +532,10 @@ metadata:
   name: replog-secondary
   namespace: replog
   labels:
-    helm.sh/chart: replog-0.13.0
+    helm.sh/chart: replog-0.14.0
     app.kubernetes.io/name: replog
     app.kubernetes.io/instance: replog
-    app.kubernetes.io/version: "0.13.0"
+    app.kubernetes.io/version: "0.14.0"
     app.kubernetes.io/managed-by: Helm
     app.kubernetes.io/part-of: replog
     app.kubernetes.io/component: secondary
@@ -600,7 +600,7 @@ spec:
               app.kubernetes.io/instance: replog
       containers:
         - name: replog
-          image: "replog:0.13.0"
+          image: "replog:0.14.0"
           imagePullPolicy: IfNotPresent
           args: [secondary]
           env:

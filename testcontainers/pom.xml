@@ -7,7 +7,7 @@
 
   <groupId>io.replog</groupId>
   <artifactId>replog-testcontainers</artifactId>
-  <version>0.13.0</version>
+  <version>0.14.0</version>
   <name>replog-testcontainers</name>
   <description>Starts a replog cluster in a container, for tests with Testcontainers.</description>
   <licenses>

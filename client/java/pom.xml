@@ -7,7 +7,7 @@
 
   <groupId>io.replog</groupId>
   <artifactId>replog-client</artifactId>
-  <version>0.13.0</version>
+  <version>0.14.0</version>
   <name>replog-client</name>
   <description>The Java client of replog, for Java 25 and later.</description>
   <licenses>

@@ -164,7 +164,7 @@ def subchart(cluster: Cluster, load: Load) -> None:
         (parent / "templates" / "claim.yaml").write_text(json.dumps(claim))
         (parent / "Chart.yaml").write_text("apiVersion: v2\nname: parent\nversion: 1.0.0\n" + printed(GUIDE, "yaml subchart"))
         (parent / "values.yaml").write_text(json.dumps(values))
-        example = "replog:\n" + textwrap.indent(printed(GUIDE, "yaml sidecars").replace("REGISTRY/replog:0.13.0", load.image), "  ")
+        example = "replog:\n" + textwrap.indent(printed(GUIDE, "yaml sidecars").replace("REGISTRY/replog:0.14.0", load.image), "  ")
 
         def switch(enabled: str) -> None:
             given = {f"replog.{name}": value for name, value in {**cluster.given, "enabled": enabled}.items()}

@@ -2,9 +2,9 @@ apiVersion: v2
 name: replog
 description: An ordered, replicated, durable log behind a plain HTTP API, where every append says how many copies it wants
 type: application
-version: 0.13.0
+version: 0.14.0
 # the release of the program, and the image's tag unless image.tag says otherwise
-appVersion: "0.13.0"
+appVersion: "0.14.0"
 # 1.28 is the first release with the label apps.kubernetes.io/pod-index. Before 1.28.5, a StatefulSet never replaces an
 # evicted pod that has ended with 0. "-0" admits versions with a suffix, such as 1.28.5-gke.1. 1.20.0 is the version that
 # some builds of helm assume for `helm template` and `helm lint`, which have no cluster.

@@ -24,7 +24,7 @@ public final class ReplogContainer extends GenericContainer<ReplogContainer> {
       new LogConfig(LogConfig.LoggingType.JSON_FILE, Map.of("max-size", "16m", "max-file", "2"));
 
   /**
-   * @param image an image of replog, such as {@code replog:0.13.0}
+   * @param image an image of replog, such as {@code replog:0.14.0}
    */
   public ReplogContainer(DockerImageName image) {
     super(image);

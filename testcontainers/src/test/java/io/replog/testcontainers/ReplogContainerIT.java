@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.testcontainers.utility.DockerImageName;
 
 class ReplogContainerIT {
-  private static final String IMAGE = System.getProperty("replog.image", "replog:0.13.0");
+  private static final String IMAGE = System.getProperty("replog.image", "replog:0.14.0");
 
   @Test
   void allCopiesHaveAMessageAfterTheStart() throws Exception {

@@ -31,7 +31,7 @@ def default_tokens(cluster: Cluster, load: Load) -> str:
 
 
 def sidecar(cluster: Cluster, load: Load) -> str:
-    """an upgrade of the last release makes the master's sidecar send a token; a proxy's header needs one in every pod; a rollback works"""
+    """after an upgrade of the last release, the master's sidecar needs a token; a proxy's header needs one in every pod; a rollback works"""
     def ask_loopback(pod: str, container: str, header: str, status: int) -> None:
         expect(plain_request(cluster, "127.0.0.1", "GET /cluster", rf"Host: localhost\r\n{header}", pod, container), f"^HTTP/1.1 {status} ")
 

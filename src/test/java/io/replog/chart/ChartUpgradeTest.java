@@ -277,7 +277,7 @@ class ChartUpgradeTest {
 
   /** With --reuse-values, the defaults of the installed chart replace those of the new one. */
   private List<Manifest> withReusedValues(Path own) throws IOException {
-    Path released = Path.of("src/test/resources/released/values-0.12.0.yaml");
+    Path released = Path.of("src/test/resources/released/values.yaml");
     Object values = merged(load(released), load(own));
     Object unset = merged(nulled(load(Chart.HOME.resolve("values.yaml")), values), values);
     return Chart.objects(Files.writeString(directory.resolve("reused"), new Yaml().dump(unset)));

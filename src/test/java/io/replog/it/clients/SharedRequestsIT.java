@@ -21,7 +21,6 @@ import io.replog.it.harness.PackageDriver.Client;
 import io.replog.it.harness.Ports;
 import io.replog.it.harness.PrintedPrograms;
 import io.replog.it.harness.Processes;
-import io.replog.it.harness.ReleasedJar;
 import io.replog.it.harness.ReplogProcess;
 import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
@@ -167,18 +166,17 @@ class SharedRequestsIT {
   }
 
   @Test
-  void eachLibraryFallsBackToPlainRequestsAtAReleasedNode() throws Exception {
-    TestNode released = ReleasedJar.previous(processes).start(plan().secondaries(0)).awaitActive();
-    try (SteeredRelay relay = relayTo(released, _ -> Fate.PASS)) {
+  void eachLibraryFallsBackToPlainRequestsBehindAProxyThatLacksTheRoute() throws Exception {
+    TestNode master = cluster.awaitActive();
+    try (SteeredRelay relay = relayTo(master, _ -> Fate.PASS)) {
+      relay.dropRoute("POST /v1/writes");
       runEachLibrary(
           relay.url(),
-          released,
+          master,
           library ->
               assertThat(seen.stream().filter(Seen::isShared).count())
                   .as("%s tries the route, and then leaves it alone", library)
                   .isBetween(1L, seen.size() / 10L));
-    } finally {
-      released.process().kill();
     }
   }
 

@@ -17,6 +17,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
+import java.util.function.Predicate;
 
 /** An HTTP proxy whose test says what happens to the requests. */
 final class SteeredRelay implements AutoCloseable {
@@ -25,6 +26,8 @@ final class SteeredRelay implements AutoCloseable {
 
   private static final String TIMEOUT =
       "HTTP/1.1 504 Timeout\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
+  private static final String NOT_FOUND =
+      "HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\nConnection: close\r\n\r\n";
   private static final Duration SLOW = Duration.ofMillis(150);
 
   /** What happens to a request. */
@@ -48,6 +51,7 @@ final class SteeredRelay implements AutoCloseable {
   private final AtomicReference<Runnable> afterRead = new AtomicReference<>(() -> {});
   private volatile Function<RawRequest, Fate> fates = _ -> Fate.PASS;
   private volatile Duration delay = Duration.ZERO;
+  private volatile Predicate<String> isDropped = _ -> false;
   private volatile boolean isStopped;
   private volatile int target;
 
@@ -81,6 +85,11 @@ final class SteeredRelay implements AutoCloseable {
   /** Answers like a cluster without a master. */
   void stop() {
     isStopped = true;
+  }
+
+  /** Answers 404 to each request that begins with this method and path. */
+  void dropRoute(String route) {
+    isDropped = head -> head.startsWith(route);
   }
 
   void delayRequests(Duration time) {
@@ -153,6 +162,9 @@ final class SteeredRelay implements AutoCloseable {
 
   /** Over HTTP/1.0, the response has a length, and ends with the connection. */
   private String forward(RawRequest request) throws IOException {
+    if (isDropped.test(request.head())) {
+      return NOT_FOUND;
+    }
     String head =
         request
             .head()

@@ -20,16 +20,12 @@ public record ReleasedJar(Path path, Processes processes) {
 
   /** Returns the version before this one. Skips the test if its jar is missing. */
   public static ReleasedJar previous(Processes processes) {
+    String version;
     try {
-      return of(
-          Files.readAllLines(Path.of("src/build/releases")).getLast().split(" ", 2)[0], processes);
+      version = Files.readAllLines(Path.of("src/build/releases")).getLast().split(" ", 2)[0];
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-  }
-
-  /** Skips the test if the jar is missing. */
-  public static ReleasedJar of(String version, Processes processes) {
     Path path = Path.of("target", "released", version + ".jar").toAbsolutePath();
     assumeTrue(Files.exists(path), "src/build/released-jars has not built " + path);
     return new ReleasedJar(path, processes);

@@ -192,7 +192,7 @@ class OpenLoopbackIT {
   }
 
   private Path released() {
-    return ReleasedJar.of("0.12.0", processes).path();
+    return ReleasedJar.previous(processes).path();
   }
 
   private TestCluster startReleased(TestCluster.Plan plan) {

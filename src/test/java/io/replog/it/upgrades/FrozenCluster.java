@@ -125,6 +125,20 @@ record FrozenCluster(Path directory, Json expected) {
     }
   }
 
+  /** Compares the state and the attempts of each job that fails or waits. */
+  void assertJobs(NodeApi master) {
+    for (Json job : has("jobs") ? expected.list("jobs") : List.<Json>of()) {
+      String path =
+          "/v1/pools/worker?prefix=%s&state=%s".formatted(job.text("name"), job.text("state"));
+      assertEqual(
+          LongLivedData.read(master, path).expect(200).json().list("behind"),
+          List.of(job),
+          "name",
+          "state",
+          "attempt");
+    }
+  }
+
   /** The master must recognize each repetition of an append with a key or of a producer. */
   void assertRepetitions(NodeApi master) {
     for (Json key : expected.list("keys")) {

@@ -67,8 +67,10 @@ class FrozenDataIT {
       frozen.assertStreams(node.api());
     }
     frozen.assertRepetitions(master);
+    frozen.assertJobs(master);
 
     master = compact(cluster);
+    frozen.assertJobs(master);
     for (TestNode node : cluster.nodes()) {
       assertThat(node.data().resolve("state")).content().startsWith("format=2\n");
       frozen.assertPassesGivenUpEntries(node.api());
@@ -84,6 +86,7 @@ class FrozenDataIT {
     NodeApi restored = restore();
     frozen.assertMessages(restored);
     frozen.assertStreams(restored);
+    frozen.assertJobs(restored);
     assertThat(restored.get("/messages?show=messages&last=1").expect(200).body())
         .contains("after the fence");
     frozen.continueProducers(restored);
@@ -106,6 +109,7 @@ class FrozenDataIT {
 
     frozen.assertImportedMessages(empty.api());
     frozen.assertStreams(empty.api());
+    frozen.assertJobs(empty.api());
   }
 
   /** Compaction is paused, so that the nodes keep every entry. */

@@ -10,6 +10,7 @@ import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
 import io.replog.it.harness.Wait;
 import java.io.UncheckedIOException;
+import java.util.Base64;
 import java.util.List;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -18,20 +19,34 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
-/** Appends 0, 1, 2 and so on to a stream, through all masters in turn, until it is closed. */
+/** Appends 0, 1, 2 and so on to streams, through all masters in turn, until it is closed. */
 final class SteadyProducer implements AutoCloseable {
-  private static final String STREAM = "/v1/stream/steady";
+  private static final String STREAMS = "/v1/stream/";
+  private static final String TEXT = "text/plain";
 
   private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
   private final AtomicInteger acknowledged = new AtomicInteger();
   private final List<TestNode> masters;
+  private final List<String> names;
   private final Future<?> appends;
   private int attempts;
 
   SteadyProducer(TestCluster cluster) {
+    this(cluster, List.of("steady"));
+  }
+
+  private SteadyProducer(TestCluster cluster, List<String> names) {
+    this.names = names;
     masters = cluster.masters();
-    cluster.awaitActive().api().send("PUT", STREAM, "text/plain", new byte[0]).expect(201);
+    for (String name : names) {
+      cluster.awaitActive().api().send("PUT", STREAMS + name, TEXT, new byte[0]).expect(201);
+    }
     appends = thread.scheduleWithFixedDelay(this::append, 0, 50, TimeUnit.MILLISECONDS);
+  }
+
+  /** Appends each number to two streams, in one commit. */
+  static SteadyProducer ofCommits(TestCluster cluster) {
+    return new SteadyProducer(cluster, List.of("debit", "credit"));
   }
 
   /** Waits for ten more appends. Fails if a master has rejected one for good. */
@@ -49,26 +64,27 @@ final class SteadyProducer implements AutoCloseable {
   /** The node must have each acknowledged number once, and in order. */
   void assertServedBy(NodeApi node) {
     int count = acknowledged.get();
-    Wait.until(
-        node.url() + " serves " + count + " numbers",
-        TestNode.TO_START,
-        () -> {
-          List<String> numbers =
-              LongLivedData.read(node, STREAM).expect(200).body().lines().toList();
-          assertThat(numbers)
-              .isEqualTo(IntStream.range(0, numbers.size()).mapToObj(String::valueOf).toList());
-          return numbers.size() >= count;
-        });
+    for (String name : names) {
+      Wait.until(
+          node.url() + " serves " + count + " numbers in " + name,
+          TestNode.TO_START,
+          () -> {
+            List<String> numbers =
+                LongLivedData.read(node, STREAMS + name).expect(200).body().lines().toList();
+            assertThat(numbers)
+                .isEqualTo(IntStream.range(0, numbers.size()).mapToObj(String::valueOf).toList());
+            return numbers.size() >= count;
+          });
+    }
   }
 
   /** If a master is down or cannot commit now, the next call repeats the number. */
   private void append() {
     String number = "" + acknowledged.get();
-    String[] headers = {"Producer-Id", "steady", "Producer-Epoch", "0", "Producer-Seq", number};
     NodeApi master = masters.get(attempts++ % masters.size()).api();
     Answer answer;
     try {
-      answer = master.send("POST", STREAM, "text/plain", (number + "\n").getBytes(UTF_8), headers);
+      answer = names.size() == 1 ? appendAlone(master, number) : commit(master, number);
     } catch (UncheckedIOException isDown) {
       return;
     }
@@ -76,6 +92,28 @@ final class SteadyProducer implements AutoCloseable {
     if (answer.status() < 300) {
       acknowledged.incrementAndGet();
     }
+  }
+
+  private Answer appendAlone(NodeApi master, String number) {
+    String[] headers = {"Producer-Id", "steady", "Producer-Epoch", "0", "Producer-Seq", number};
+    return master.send("POST", STREAMS + names.getFirst(), TEXT, line(number), headers);
+  }
+
+  private Answer commit(NodeApi master, String number) {
+    String data = Base64.getEncoder().encodeToString(line(number));
+    return master.post(
+        "/v1/writes",
+        """
+        {"atomic":true,"writes":[
+          {"stream":"%s","base64":"%s","contentType":"text/plain",
+           "producer":{"id":"steady","epoch":0,"seq":%s}},
+          {"stream":"%s","base64":"%s","contentType":"text/plain"}]}
+        """
+            .formatted(names.getFirst(), data, number, names.getLast(), data));
+  }
+
+  private static byte[] line(String number) {
+    return (number + "\n").getBytes(UTF_8);
   }
 
   @Override

@@ -9,7 +9,9 @@ secondaries:
   # by pod ordinal (0 for pods that are not in the list). For experiments
   delaysMs: []
   # -- Resource requests and limits of a secondary. Its Java heap grows with the memory limit. The erasure, the hook and
-  # `helm test` also take `limits.cpu`
+  # `helm test` also take `limits.cpu`. The chart refuses a memory limit below 128Mi, which even an idle secondary
+  # needs. A command under `kubectl exec` is a second JVM in the container. It uses the memory beside the node's heap,
+  # and does not start if less than 64 MiB are left
   resources:
     requests:
       cpu: 100m
@@ -21,11 +23,13 @@ secondaries:
     enabled: true
   autoscaling:
     # -- Let a HorizontalPodAutoscaler set the number of secondaries, and so change the quorum. For more clients, use
-    # `master.autoscaling` instead. Requires a metrics server
+    # `master.autoscaling` instead. Requires a metrics server. It moves at the pace of the masters' autoscaler, and
+    # `helm upgrade` keeps its number
     enabled: false
     # -- Minimum number of secondaries
     minReplicas: 2
-    # -- Maximum number of secondaries
+    # -- Maximum number of secondaries. With `antiAffinity: perRole` or `hard`, keep it at or below the number of
+    # Kubernetes nodes
     maxReplicas: 6
     # -- Target for the average CPU utilization, in % of the CPU request. Empty: 80 %, but at least `600m`
     targetCPUUtilizationPercentage: ""
@@ -37,9 +41,14 @@ secondaries:
   tolerations: []
   # -- Annotations of the StatefulSet
   annotations: {}
-  # -- Further containers of each secondary's pod
+  # -- Further containers of each secondary's pod. With `security.podTokens`, they and a port-forward need a token. The
+  # chart passes them on unchanged, so give them the resources and the security context that your namespace demands.
+  # Give each a request for `cpu`, or an autoscaler with a percentage stops scaling. A sidecar that is not ready takes
+  # its pod out of the Services. Sidecars share the secondary's NetworkPolicy, so add a policy for their connections.
+  # `kubectl exec` and `kubectl logs` still choose the node's container, `replog`, which has the port 8080 and the port
+  # name `http`
   sidecars: []
-  # -- Init containers of each secondary's pod
+  # -- Init containers of each secondary's pod. One with `restartPolicy: Always` counts as a sidecar
   initContainers: []
 
 master:
@@ -50,23 +59,35 @@ master:
   delayMs: 0
   autoscaling:
     # -- Let a HorizontalPodAutoscaler add standbys for more clients. Its minimum is `master.replicaCount`, which must
-    # be 2 or more. Requires a metrics server
+    # be 2 or more. Requires a metrics server. It adds a standby after two minutes above the target, and at most one in
+    # two minutes, so the warm-up of a new JVM adds no pod. After ten minutes below the target, it removes one standby a
+    # minute. Kubernetes spares the active master, unless `rbac.podStatus` is false. `helm upgrade` keeps the
+    # autoscaler's number. A pause or a recovery removes the autoscaler, and the release then resumes with
+    # `master.replicaCount`
     enabled: false
-    # -- Maximum number of masters, at most 9
+    # -- Maximum number of masters, at most 9. A quota needs room for these pods and their volumes, and for one more in
+    # an upgrade
     maxReplicas: 6
-    # -- Target for the average CPU use of a master's pod
+    # -- Target for the average CPU use of a master's pod. It must be more than 10 % below a limit for `cpu`
     targetCPU: 600m
   # -- Time for a new master's pod to become ready, in s. It may have to repair or copy the whole log. After this time,
-  # Kubernetes reports the rollout as failed, but lets the pod go on
+  # Kubernetes reports the rollout as failed, but lets the pod go on. With compaction, a standby is ready before it has
+  # fetched all kept files only under two conditions. First, the secondaries with all files are a majority of the copies
+  # without the master: two of two, three of three, or three of four. Second, the files and the reserve for deletions
+  # fit the standby's disk and the pod's limit for `ephemeral-storage`. On an emptyDir they must also leave 15 % of the
+  # machine's disk free, because the kubelet may evict pods below that; `replog status` warns below 20 %
   progressDeadlineSeconds: 14400
   persistence:
     # -- Store the log of a single master on a PersistentVolumeClaim. `false`: use a disk that ends with the pod
     enabled: true
   ephemeralVolume:
     # -- Make a master's disk that ends with its pod a generic ephemeral volume, with the size, class and annotations of
-    # `persistence`. `false`: an emptyDir, which counts against the pod's limit for `ephemeral-storage`
+    # `persistence`. `false`: an emptyDir, which counts against the pod's limit for `ephemeral-storage`. Without such a
+    # limit, the warnings of a full disk take the machine's allocatable `ephemeral-storage` for it. The volume's
+    # PersistentVolumeClaim has the name `POD-data`
     enabled: false
-  # -- Resource requests and limits of a master. Its Java heap grows with the memory limit
+  # -- Resource requests and limits of a master. Its Java heap grows with the memory limit. The chart refuses a memory
+  # limit below 144Mi, which even an idle master needs
   resources:
     requests:
       cpu: 100m
@@ -84,9 +105,12 @@ master:
   tolerations: []
   # -- Annotations of the Deployment
   annotations: {}
-  # -- Further containers of each master's pod
+  # -- Further containers of each master's pod. With `security.podTokens`, they and a port-forward need a token. They
+  # share the master's rights. The notes on `secondaries.sidecars` apply too, except those on the autoscaler and the
+  # NetworkPolicy
   sidecars: []
-  # -- Init containers of each master's pod. They run before a restore
+  # -- Init containers of each master's pod. They run before a restore. One with `restartPolicy: Always` counts as a
+  # sidecar
   initContainers: []
 
 image:
@@ -103,7 +127,11 @@ image:
 
 # -- Anti-affinity between the pods. `soft`: prefer different Kubernetes nodes. `hard`: require different nodes, else
 # the pod stays pending. `perRole`: require different nodes among the masters and among the secondaries; with
-# `master.autoscaling`, the masters spread evenly instead, and may share a node. `none`: no rule
+# `master.autoscaling`, the masters spread evenly instead, and may share a node. `none`: no rule. Before you choose
+# `perRole` or `hard` in a running release, check that no node has the local disks of two secondaries. One of them would
+# stay pending until you delete its PersistentVolumeClaim and pod. With these two values, an upgrade may first stop a
+# third of the masters, rounded down, to free a node. Masters that spread evenly never all share one node, and turning
+# `master.autoscaling` on or off replaces their pods
 antiAffinity: soft
 # -- Affinity of all pods. Replaces the rule of `antiAffinity`
 affinity: {}
@@ -111,20 +139,25 @@ affinity: {}
 persistence:
   # -- Size of each PersistentVolumeClaim
   size: 1Gi
-  # -- StorageClass of the PersistentVolumeClaims. Empty: the default StorageClass
+  # -- StorageClass of the PersistentVolumeClaims. Empty: the default StorageClass. After a misspelled class, the chart
+  # refuses the right one until you have deleted the `Pending` claims. If the masters have an emptyDir, it makes this
+  # check only in an upgrade, so delete these claims yourself before you install again
   storageClassName: ""
   # -- Annotations of the PersistentVolumeClaims
   annotations: {}
   retention:
     # -- `Retain` or `Delete` the PersistentVolumeClaims when the release is uninstalled
     whenDeleted: Retain
-    # -- `Retain` or `Delete` the PersistentVolumeClaim of a secondary that is removed by scaling down
+    # -- `Retain` or `Delete` the PersistentVolumeClaim of a secondary that is removed by scaling down. A pod that
+    # returns to a retained claim gets only what it has missed, or the whole log if the master has trimmed these
+    # entries. With `Delete`, `helm upgrade` refuses to remove half of the secondaries or more while a master fetches
+    # kept files, or while a master's pod is absent, unready or terminating. `paused` deletes no claim
     whenScaled: Retain
 
 # -- Stop all pods and scheduled jobs, remove the autoscalers and the alerts, and keep every PersistentVolumeClaim.
-# `false` resumes with at least as many secondaries as ran. **Under Argo CD and `helm template`, nothing refuses a pause
-# that loses the only copy of the log**, and your values alone decide that number: see "Argo CD and `helm template`" in
-# docs/operate/kubernetes.md
+# `false` resumes with at least as many secondaries as ran. **Under Argo CD and `helm template`, the chart cannot check
+# that a secondary has a copy of the log**, and your values alone decide that number: see "Argo CD and `helm template`"
+# in docs/operate/kubernetes.md
 paused: false
 
 archive:
@@ -146,7 +179,9 @@ archive:
   # (`serviceAccount.annotations`)
   existingSecret: ""
   # -- Egress rules (NetworkPolicy) with which the secondaries reach the S3 server. Name the port of that server's pods,
-  # not that of its Service. Empty: every TCP port at any address. The chart does not limit the masters' egress
+  # not that of its Service. Empty: every TCP port at any address. The chart does not limit the masters' egress. The
+  # rules must also allow your proxy if you have one, and the service that issues the credentials. Test them by reading
+  # a trimmed entry through the Service `replog-read`. Working uploads prove nothing, because only the masters upload
   egress: []
   verify:
     # -- Schedule of a CronJob that runs `replog archive verify` if `archive.url` names an archive: `0 3 * * 0`. Empty:
@@ -175,17 +210,25 @@ retention:
   # -- The master trims segments that are this much older than the newest entry: `7d`. Empty: no trimming by age
   age: ""
   # -- How long retention and compaction wait for a secondary that is down or makes no progress: `1h`, or `never` to
-  # wait for ever. Empty: `10m`
+  # wait for ever. Empty: `10m`. The limit also applies to a new secondary that has no vote yet, and to one that has
+  # lost its disk. A master that restarts or takes over begins to count anew. Appends with `w=all` and erasures still
+  # wait for every secondary, and compaction always needs a majority of the nodes
   absentAfter: ""
 
 compaction:
   # -- Compaction frees the disk space of deleted streams. Null: it begins with the first stream. `true` begins it at
-  # once, also in a log of plain messages, and `false` holds or pauses it
+  # once, also in a log of plain messages, and `false` holds or pauses it. With compaction, a new master copies about 4
+  # segments before it is ready, and more with a long deduplication window, with many streams, or after a burst of
+  # writes. So `true` shortens that copy for a large log of messages, but entries of compaction take some sequences.
+  # `false` undoes nothing: nodes still serve and repair their kept files, retention and `trim` still work, and streams
+  # keep their caps. A running erasure then waits, and new caps, cuts and erasures get 409. Compaction can begin in a
+  # cluster that has reached its reserve for deletions. But if a disk has no reserve left, enlarge that disk first
   enabled: null
 
 streams:
   # -- While the table of streams is over three quarters full, the master forgets the keys and producers that have been
-  # idle for this long: `10m`, from `1s` to `1h`. Empty: `never`
+  # idle for this long: `10m`, from `1s` to `1h`. Empty: `never`. The last quarter of the table must hold the producers
+  # and keys that arrive in 10 minutes, or within this age if it is longer
   producerAge: ""
 
 log:
@@ -196,8 +239,10 @@ log:
   level: ""
 
 erase:
-  # -- Cron schedule of a job that runs `replog erase`: `0 3 * * 0`. With
-  # `auth.existingSecret`, `client-token` needs the role `operate`. Empty: no job
+  # -- Cron schedule of a job that runs `replog erase`: `0 3 * * 0`. With `auth.existingSecret`, `client-token` needs
+  # the role `operate`. Empty: no job. The job's pod mounts only `client-token` and, with TLS, the nodes' CA
+  # certificate. The alert `ReplogScheduledErasureMissed` fires when no erasure has finished for the period of the
+  # schedule, plus `waitSeconds`, plus an hour. The chart rounds the period up to a day, a week, a month or a year
   schedule: ""
   # -- Agree that each erasure deletes the earlier restore points of the archive. Required with an archive
   giveUpHistory: false
@@ -253,17 +298,20 @@ security:
   # -- Require a token and TLS from all clients, also through a port-forward. The notes of the release
   # (`helm get notes`) show how a client gets the token and the CA certificate
   enabled: false
-  # -- Without `enabled`, require a token from other pods, but no TLS. A port-forward and `kubectl exec` need no token.
-  # Has no effect with `allowAnonymous`, or without `nodes`
+  # -- Without `enabled`, require a token from other pods, but no TLS. `kubectl exec` needs no token, and a port-forward
+  # needs one only to a pod with sidecars. Has no effect with `allowAnonymous`, or without `nodes`. Under gVisor and
+  # Kata Containers, a port-forward always needs one. A request with a token always has that token's role
   podTokens: true
-  # -- Nodes authenticate each other by mutual TLS. The chart generates the shared secret. `helm template` generates a
-  # new secret each time: use `auth.existingSecret` there, or `false` for experiments
+  # -- Nodes authenticate each other by mutual TLS. The shared secret is in the Secret of `auth`
   nodes: true
   # -- Let all clients, also those outside the namespace, read, append and change the cluster without a token. Without
   # `enabled`, an Ingress, an HTTPRoute, a LoadBalancer and a NodePort need this value
   allowAnonymous: false
 
 auth:
+  # -- Generate the Secret `replog-security`. `false`: you create it, with the keys of `existingSecret`, and `security`
+  # alone says who needs a token. Set it for Argo CD and `helm template`, which would generate new tokens each time
+  createSecret: true
   # -- Name of an existing Secret that replaces the generated one. Keys: `tokens` (lines of `NAME ROLE TOKEN`),
   # `cluster-secret` (at least 32 characters), `client-token` (one of the tokens, for `helm test` and `kubectl exec`)
   # and, with a ServiceMonitor, `metrics-token` (a token with the role `metrics`). Implies `security.enabled`
@@ -283,7 +331,10 @@ tls:
   # issues the nodes' certificate and that `ca.crt` is its root, with which no node starts. Do not name a Secret that
   # also has the key of the CA
   caSecret: ""
-  # -- Let cert-manager create and renew such a Secret. Requires cert-manager
+  # -- Let cert-manager create and renew such a Secret. Requires cert-manager. Its CA keeps its key over renewals and
+  # installations. To replace the CA, first delete the Secret `replog-ca`, and wait until cert-manager has created it
+  # again. Then delete the Secret `replog-node`; nodes reject each other until all pods have the new files. Finally give
+  # the clients the new `ca.crt`. No test runs these steps
   certManager: false
 
 evidence:
@@ -305,7 +356,9 @@ ingress:
   # -- Name of an existing Secret with the certificate for `host`. Empty: the controller's default certificate with
   # `security.enabled`, else no TLS
   tlsSecret: ""
-  # -- Annotations of the Ingress
+  # -- Annotations of the Ingress. If an intermediate CA has issued the nodes' certificates, give ingress-nginx the root
+  # above that CA. It then trusts every certificate that has the Service's name and descends from that root, not only
+  # those of the nodes
   annotations: {}
 
 httpRoute:
@@ -315,10 +368,13 @@ httpRoute:
   # -- Host names. Empty: all hosts of the gateways
   hostnames: []
   # -- The gateway's time limit for a request. `0s` is no limit, so that live reads stay open. Empty: the gateway's
-  # default, for GKE and for a Gateway API before 1.2
+  # default, for GKE and for a Gateway API before 1.2. On GKE, also raise Google's limit of 30 s with `timeoutSec` in a
+  # GCPBackendPolicy for the Service `replog`, and set `REPLOG_LIMITS_IDLE` to `620s` in `extraEnv`
   timeout: 0s
 
-# -- Additional environment variables of all pods: `[{name: REPLOG_HEARTBEAT, value: 500ms}]`, also with `valueFrom`
+# -- Additional environment variables of all pods: `[{name: REPLOG_HEARTBEAT, value: 500ms}]`, also with `valueFrom`. A
+# node cannot use the image's class cache, and so starts more slowly, if `REPLOG_JAVA_OPTS` adds Flight Recorder, JMX, a
+# Java agent, a further `--add-opens`, ZGC or other object headers
 extraEnv: []
 # -- Additional volumes of all pods
 extraVolumes: []
@@ -334,7 +390,9 @@ service:
   # accept connections. With `Cluster`, one client's flood can fail other clients and the probes
   externalTrafficPolicy: Local
   # -- Set it if an Ingress or route of your own leads to a single master, so that the proxy keeps using the old pod
-  # until the new one has started
+  # until the new one has started. Clients must then retry refused connections, because the Service leads to the new pod
+  # before that pod listens. The same holds with the chart's Ingress, HTTPRoute or LoadBalancer. Without any of these,
+  # the old pod relays new connections to the pod that replaces it
   behindProxy: false
   # -- Port of this Service and of the Service for reads
   port: 8080
@@ -355,7 +413,12 @@ serviceAccount:
   annotations: {}
 
 rbac:
-  # -- Create the Role of the masters. Secondaries do not need one
+  # -- Create the Role of the masters. Secondaries do not need one. Masters may list and watch `endpoints`, to find the
+  # secondaries, and get the release's StatefulSet, to know their number. They may create `events` and `configmaps`, but
+  # get and update only two ConfigMaps: `replog-cluster`, with the cluster's id, its seats and a backfill, and with TLS
+  # `replog-trust`. `podStatus` adds one right. While the hook for Helm 4 runs, it may get and patch the release's
+  # StatefulSet and Deployment, to undo `kubectl scale`. The secondaries and the test pod have no token of a
+  # ServiceAccount
   create: true
   # -- With standbys, let the masters patch the status of the namespace's pods, to label the active master, to spare it
   # in a scale-down, and to take a dead node out of its Service at once. `false`: no label, and Kubernetes takes a dead
@@ -365,8 +428,9 @@ rbac:
 networkPolicy:
   # -- Create NetworkPolicies. They do not affect port-forwards and probes, which come from the Kubernetes node
   enabled: true
-  # -- Peers (NetworkPolicy) that may connect to the masters. Empty: every pod of the namespace; with
-  # `security.enabled` or `security.allowAnonymous`, everybody
+  # -- Peers (NetworkPolicy) that may connect to the masters. Empty: every pod of the namespace; with `security.enabled`
+  # or `security.allowAnonymous`, everybody. Without one of these two values, the chart rejects peers that admit almost
+  # everybody
   clients: []
   # -- Peers (NetworkPolicy) that may connect to the secondaries, in addition to the pods of the release. Default: every
   # pod in the namespace
@@ -403,9 +467,11 @@ startupProbe:
   # -- Time limit for checking and repairing the log when a pod starts, in s. Kubernetes restarts the pod after it
   failureThreshold: 10800
 
-# -- Omit `runAsUser`, `runAsGroup` and `fsGroup`, which OpenShift assigns
+# -- Omit `runAsUser`, `runAsGroup` and `fsGroup`, which OpenShift assigns. The secondaries' NetworkPolicy allows DNS on
+# OpenShift's port 5353
 openShift: false
-# -- Security context of all pods. Set a field to `null` to omit it
+# -- Security context of all pods. Set a field to `null` to omit it. Choose the user id at the installation: a node's
+# files belong to the user who wrote them
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 10001
@@ -415,9 +481,15 @@ podSecurityContext:
   seccompProfile:
     type: RuntimeDefault
 
-# -- Replaces the chart's name in the names of all objects
+# -- Replaces the chart's name in the names of all objects. All charts of a release share the label
+# `app.kubernetes.io/instance`, so the manual's commands also select `app.kubernetes.io/name=replog`. With this value or
+# an alias, use that name instead
 nameOverride: ""
-# -- Replaces the release and chart name in the names of all objects. The chart cuts either prefix to 40 characters
+# -- Replaces the release and chart name in the names of all objects. The chart cuts either prefix to 40 characters. By
+# default the prefix is `RELEASE-replog`, or the release's name alone if that contains `replog`, or `replog-RELEASE` if
+# it has only digits. Set this value at the installation if two long names collide in one namespace, or if Kubernetes
+# rejects a Service because its name begins with a digit. **Never change the prefix later**: the release would begin a
+# new log on new PersistentVolumeClaims
 fullnameOverride: ""
 
 # -- Labels of all objects, also of the pods
@@ -426,7 +498,8 @@ commonLabels: {}
 podLabels: {}
 # -- PriorityClass of all pods
 priorityClassName: ""
-# -- Topology spread constraints of the pods. Empty: spread over zones if possible
+# -- Topology spread constraints of the pods. Empty: spread over zones if possible. If yours require a spread by host
+# name, the chart's spread of autoscaled masters becomes a preference, so give yours `minDomains: 2`
 topologySpreadConstraints: []
 
 # ChartFilesTest generates the table in README.md from the comments that begin with "--", with their following lines.

@@ -130,7 +130,7 @@ tags:
   - name: streams
     description: >-
       Named streams, by the Durable Streams protocol. These routes ignore unknown parameters. A write gets 400 for a
-      header or parameter of replog that it would not apply, such as Idempotency-Key, w=all or offset.
+      header or parameter of replog that it would not apply, such as Stream-Fork-Offset on a POST, w=all or offset.
   - name: cluster
   - name: nodes
     description: >-
@@ -917,6 +917,8 @@ paths:
           in: header
           description: Orders the appends of all writers. It must sort after the last Stream-Seq of this stream, byte by byte, or the master answers 409
           schema: {type: string, minLength: 1, maxLength: 1024}
+        - {name: Idempotency-Key, in: header, description: "The stream stores one append for each key, as with the member key of /v1/writes. The master ignores it beside Producer-Id", schema: {type: string, minLength: 1, maxLength: 200}}
+        - {name: Replog-Create, in: header, description: 'Creates the stream if it is absent. The value is the JSON object of the member create of /v1/writes, such as {"ttl":60}', schema: {type: string}}
         - {name: Producer-Id, in: header, schema: {type: string, minLength: 1, maxLength: 200}}
         - {name: Producer-Epoch, in: header, description: A higher epoch fences the lower ones, schema: &producerNumber {type: integer, format: int64, minimum: 0, maximum: 9007199254740991}}
         - {name: Producer-Seq, in: header, description: Counts the requests of an epoch from 0, schema: *producerNumber}
@@ -1056,7 +1058,7 @@ paths:
                 required: [results]
                 properties:
                   results: {type: array, items: {$ref: "#/components/schemas/WriteResult"}}
-                  repeated: {type: boolean, description: "Present if an earlier commit with this key or producer has stored the writes. The results then have no offsets"}
+                  repeated: {type: boolean, description: "Present if an earlier commit with this key, producer or call has stored the writes. Each result's offset is then the write's own at or position, or else the stream's end, or -1 for a stream that is gone"}
               example:
                 results:
                   - {status: 204, offset: 0000000000000001-27e6437b}
@@ -2573,12 +2575,25 @@ components:
             Without data, the write is a PUT of the stream, and gets 409 if the stream exists with other settings
           properties:
             contentType: {type: string, description: "By default that of the data, or else application/json"}
-            ttl: {type: integer, format: int64, minimum: 0, maximum: 3153600000, description: As Stream-TTL}
-            expiresAt: {type: string, description: As Stream-Expires-At}
+            ttl: {type: integer, format: int64, minimum: 1, maximum: 3153600000, description: As Stream-TTL}
+            expiresAt: {type: string, description: "As Stream-Expires-At, in the future"}
             retention: {type: string, enum: [log], description: As Replog-Retention}
             maxAppends: {type: integer, format: int64, minimum: 1, description: As Replog-Max-Appends}
             maxBytes: {type: integer, format: int64, minimum: 1, description: As Replog-Max-Bytes}
             maxAge: {type: integer, format: int64, minimum: 1, description: As Replog-Max-Age}
+            call:
+              type: string
+              pattern: "^[0-9a-fA-F]{32}$"
+              description: >-
+                Random, and the same in each attempt of this write. For three minutes, the master answers a repetition with 204, also
+                if somebody has deleted the stream; the offset is then -1. A stream that does not know the write's producer takes any seq
+            callAgeMs:
+              type: integer
+              format: int64
+              minimum: 0
+              description: >-
+                In a repetition, the time since the first attempt that has perhaps stored the write. If the master's memory does not
+                reach back that far, it creates no stream. It then answers 404 for an absent one, and the outcome is unknown
           additionalProperties: false
         reader: {type: string, description: The reader whose position the write stores}
         position: {type: string, description: The reader's new offset}

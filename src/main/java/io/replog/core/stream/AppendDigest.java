@@ -18,6 +18,7 @@ public record AppendDigest(long high, long low) {
     private static final byte BASE64 = 1;
     private static final byte SECOND = 2;
     private static final byte SWEPT = 3;
+    private static final byte CALL = 4;
 
     private final ByteBuffer numbers = ByteBuffer.allocate(2 * Long.BYTES + 3 * Integer.BYTES + 1);
     private final MessageDigest sha256;
@@ -55,10 +56,20 @@ public record AppendDigest(long high, long low) {
       return end();
     }
 
+    /** Returns the digest of a {@link Call}, which is the same in each stream of the name. */
+    public AppendDigest ofCall(String name, String callId) {
+      begin(CALL, name, 0, callId, 0);
+      return end();
+    }
+
     private void begin(byte kind, StreamRow row, String producerId, long epoch) {
-      byte[] name = row.name().getBytes(UTF_8);
+      begin(kind, row.name(), row.id(), producerId, epoch);
+    }
+
+    private void begin(byte kind, String stream, int streamId, String producerId, long epoch) {
+      byte[] name = stream.getBytes(UTF_8);
       byte[] id = producerId.getBytes(UTF_8);
-      numbers.clear().putLong(salt).put(kind).putInt(row.id()).putLong(epoch);
+      numbers.clear().putLong(salt).put(kind).putInt(streamId).putLong(epoch);
       sha256.update(numbers.putInt(name.length).putInt(id.length).flip());
       sha256.update(name);
       sha256.update(id);

@@ -2,6 +2,9 @@ package io.replog.core.stream;
 
 import io.replog.core.stream.StreamOutcome.Appended;
 import io.replog.core.stream.StreamOutcome.Committed;
+import io.replog.core.stream.StreamRequest.Append;
+import io.replog.core.stream.StreamRequest.Expect;
+import io.replog.core.stream.StreamRequest.StoreReader;
 import io.replog.core.stream.StreamRules.Answer;
 import io.replog.core.stream.StreamRules.Decision;
 import io.replog.core.stream.StreamRules.Write;
@@ -54,23 +57,53 @@ final class CommitRules {
         : new Write(frame, committed, addedBytes, digest);
   }
 
-  /** Returns null unless the stream of the commit's key or producer has that append already. */
+  /** Returns null unless the commit's key, producer or call shows that the log has it already. */
   private static @Nullable Decision repetition(StreamRules rules, List<StreamRequest> writes) {
     StreamRequest keyed = writes.stream().filter(Commit::hasProducer).findAny().orElse(null);
     return switch (keyed == null ? null : rules.decide(keyed, null)) {
-      case Answer(Appended appended) -> new Answer(repeated(writes, appended));
+      case Answer(Appended appended) -> new Answer(repeated(rules, writes, appended));
       case Write(StreamFrame frame, Appended appended, _, _) when appended.isDuplicate() ->
-          new Write(frame, repeated(writes, appended), 0);
-      case null, default -> null;
+          new Write(frame, repeated(rules, writes, appended), 0);
+      case null, default ->
+          writes.stream().anyMatch(write -> isStored(rules, write))
+              ? new Answer(repeated(rules, writes, null))
+              : null;
     };
   }
 
-  private static Committed repeated(List<StreamRequest> writes, Appended duplicate) {
+  private static boolean isStored(StreamRules rules, StreamRequest write) {
+    Call call = write.call();
+    return call != null && rules.repetitions().find(write.name(), call) == Call.Fate.STORED;
+  }
+
+  /**
+   * @param duplicate what the stream of the key or producer has answered, or null
+   */
+  private static Committed repeated(
+      StreamRules rules, List<StreamRequest> writes, @Nullable Appended duplicate) {
     List<StreamOutcome> outcomes = new ArrayList<>();
     for (StreamRequest write : writes) {
-      outcomes.add(Commit.hasProducer(write) ? duplicate : new StreamOutcome.Repeated());
+      Offset next = offsetAfterRepetition(write, rules.rows().apply(write.name()));
+      outcomes.add(
+          duplicate != null && Commit.hasProducer(write)
+              ? new Appended(
+                  true, next, duplicate.closed(), duplicate.producer(), duplicate.streamId())
+              : new StreamOutcome.Repeated(next));
     }
     return new Committed(outcomes, true);
+  }
+
+  /**
+   * A write with a condition gets that condition back. A caller that went on from the stream's end
+   * would overlook the appends of others.
+   */
+  private static Offset offsetAfterRepetition(StreamRequest write, @Nullable StreamRow row) {
+    return switch (write.action()) {
+      case Append append when append.ifMatch() != null -> append.ifMatch();
+      case Expect(Offset end) -> end;
+      case StoreReader position when position.offset() != null -> position.offset();
+      default -> row == null || row.gone() ? Offset.BEGINNING : row.end();
+    };
   }
 
   private static List<Integer> order(List<StreamRequest> writes) {

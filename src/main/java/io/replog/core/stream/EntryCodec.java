@@ -1,5 +1,6 @@
 package io.replog.core.stream;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.util.Objects.requireNonNullElse;
 
 import io.replog.core.stream.StreamEntry.Append;
@@ -30,6 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class EntryCodec {
   private static final ByteBuffer NO_BODY = ByteBuffer.allocate(0);
   private static final HexFormat HEX = HexFormat.of();
+  private static final byte[] CALL = " call=".getBytes(ISO_8859_1);
   private static final byte[] CLOCK_RECORD =
       EntryHeader.of("state", StreamRow.CLOCK, NO_BODY).toPayload();
 
@@ -41,6 +43,11 @@ final class EntryCodec {
    * @param frameLength the number of entries of the frame if this is its first entry, else 1
    */
   static byte[] encode(StreamEntry entry, long sequence, int frameLength) {
+    return encode(entry, sequence, frameLength, null);
+  }
+
+  /** Also stores the id of a {@link Call}, as the last field. */
+  static byte[] encode(StreamEntry entry, long sequence, int frameLength, @Nullable String callId) {
     EntryHeader header =
         switch (entry) {
           case Create create -> writeRow("create", create.row(), sequence);
@@ -53,7 +60,21 @@ final class EntryCodec {
           case Delete delete -> EntryHeader.of("delete", delete.name(), NO_BODY);
         };
     header.put("entries", frameLength > 1 ? frameLength : null);
+    header.put("call", callId);
     return header.toPayload();
+  }
+
+  /** Returns the id of the entry's {@link Call}, or null. It decodes no other field. */
+  static @Nullable String callId(byte[] payload) {
+    int end = 0;
+    while (end < payload.length && payload[end] != '\n') {
+      end++;
+    }
+    int id = end - Call.ID_LENGTH;
+    int field = id - CALL.length;
+    return field >= 0 && Arrays.equals(payload, field, id, CALL, 0, CALL.length)
+        ? new String(payload, id, Call.ID_LENGTH, ISO_8859_1)
+        : null;
   }
 
   static @Nullable StreamEntry decode(long sequence, byte[] payload) {

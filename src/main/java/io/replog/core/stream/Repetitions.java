@@ -2,7 +2,7 @@ package io.replog.core.stream;
 
 import org.jspecify.annotations.Nullable;
 
-/** Tells {@link StreamRules} of the recent appends whose producers a row no longer has. */
+/** Tells {@link StreamRules} of the recent writes that no row remembers any more. */
 public interface Repetitions {
   /** What the master knows of an append. */
   sealed interface Finding {}
@@ -23,4 +23,7 @@ public interface Repetitions {
 
   /** Looks for an append that leaves its stream open, and that the row takes for the next one. */
   Finding find(StreamRow row, Producer producer, StreamBody body);
+
+  /** Looks for the write of a call to a stream of this name, which may be gone. */
+  Call.Fate find(String name, Call call);
 }

@@ -1,8 +1,10 @@
 package io.replog.core.stream;
 
+import io.replog.core.Entry;
 import io.replog.core.Frame;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -101,6 +103,17 @@ public sealed interface StreamEntry {
    */
   static int frameLength(byte[] firstPayload) {
     return EntryCodec.frameLength(firstPayload);
+  }
+
+  /** Visits the stream's name and the id of each {@link Call} that a stream frame stores. */
+  static void forEachCall(Frame frame, BiConsumer<String, String> visitor) {
+    for (Entry logged : frame.entries()) {
+      String id = EntryCodec.callId(logged.payload());
+      StreamEntry entry = id == null ? null : decode(logged.sequence(), logged.payload());
+      if (entry != null) {
+        visitor.accept(entry.name(), id);
+      }
+    }
   }
 
   /** Returns whether an entry has a cap or a floor, which only format 2 may have. */

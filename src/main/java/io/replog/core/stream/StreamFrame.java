@@ -8,6 +8,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +20,9 @@ public final class StreamFrame {
   private final long firstSequence;
   private final List<StreamEntry> entries = new ArrayList<>(1);
   private final Map<String, @Nullable StreamRow> rows = new LinkedHashMap<>(2);
+
+  /** The ids of {@link Call}s, by the index of the entry that stores each. */
+  private final Map<Integer, String> callIds = new LinkedHashMap<>();
 
   /** Begins a frame whose first entry will get the given sequence. */
   public StreamFrame(long firstSequence) {
@@ -77,8 +81,19 @@ public final class StreamFrame {
     rows.put(name, null);
   }
 
+  /** Stores the id of a call in the last entry. */
+  void name(Call call) {
+    callIds.put(size() - 1, call.id());
+  }
+
+  /** Visits the stream's name and the id of each call that the frame stores. */
+  public void forEachCall(BiConsumer<String, String> visitor) {
+    callIds.forEach((index, id) -> visitor.accept(entries.get(index).name(), id));
+  }
+
   /** Adds a frame that begins where this one ends. */
   void addAll(StreamFrame next) {
+    next.callIds.forEach((index, id) -> callIds.put(size() + index, id));
     entries.addAll(next.entries);
     rows.putAll(next.rows);
   }
@@ -100,7 +115,8 @@ public final class StreamFrame {
   public List<byte[]> payloads() {
     List<byte[]> payloads = new ArrayList<>(entries.size());
     for (int i = 0; i < entries.size(); i++) {
-      byte[] payload = EntryCodec.encode(entries.get(i), firstSequence + i, i == 0 ? size() : 1);
+      byte[] payload =
+          EntryCodec.encode(entries.get(i), firstSequence + i, i == 0 ? size() : 1, callIds.get(i));
       if (payload.length > FrameCodec.MAX_PAYLOAD) {
         throw new IllegalStateException("no node could read an entry of " + payload.length + " B");
       }

@@ -36,12 +36,17 @@ public sealed interface StreamOutcome {
    * The log has all writes of a {@link Commit}.
    *
    * @param results one for each write
-   * @param isRepeated true if an earlier request with the same key or producer has stored them
+   * @param isRepeated true if an earlier request with the same key, producer or call has stored
+   *     them
    */
   record Committed(List<StreamOutcome> results, boolean isRepeated) implements StreamOutcome {}
 
-  /** An earlier commit has stored this write. The master no longer knows its offset. */
-  record Repeated() implements StreamOutcome {}
+  /**
+   * An earlier request has stored this write. The master no longer knows its offset.
+   *
+   * @param next stands in for that offset; {@link Offset#BEGINNING} if the stream is gone
+   */
+  record Repeated(Offset next) implements StreamOutcome {}
 
   /**
    * The log has no write of a {@link Commit}.

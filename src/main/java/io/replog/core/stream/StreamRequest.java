@@ -37,6 +37,8 @@ public record StreamRequest(
    * @param ttlSeconds excludes {@code expiresAtMillis}
    * @param expiresAtMillis since 1970 UTC
    * @param trimmedWithLog true if the stream loses its oldest appends with the log
+   * @param mayBeOver whether the lifetime may be over already, as the protocol's {@code PUT} allows
+   * @param call null unless the client names it
    */
   public record Create(
       @Nullable String contentType,
@@ -46,8 +48,33 @@ public record StreamRequest(
       @Nullable Long expiresAtMillis,
       @Nullable ForkOf fork,
       boolean trimmedWithLog,
-      Caps caps)
+      Caps caps,
+      boolean mayBeOver,
+      @Nullable Call call)
       implements Action {
+    /** Creates a stream as the protocol's {@code PUT} does. */
+    public Create(
+        @Nullable String contentType,
+        StreamBody body,
+        boolean closed,
+        @Nullable Long ttlSeconds,
+        @Nullable Long expiresAtMillis,
+        @Nullable ForkOf fork,
+        boolean trimmedWithLog,
+        Caps caps) {
+      this(
+          contentType,
+          body,
+          closed,
+          ttlSeconds,
+          expiresAtMillis,
+          fork,
+          trimmedWithLog,
+          caps,
+          true,
+          null);
+    }
+
     /** Creates a stream that stays whole, unless its source does not. */
     public Create(
         @Nullable String contentType,
@@ -171,12 +198,6 @@ public record StreamRequest(
         throw new IllegalArgumentException("a stream has a TTL or a time of expiry, not both");
       }
     }
-
-    /** Returns whether this lifetime would delete the stream at once. */
-    public boolean isOver(long wallMillis) {
-      return (ttlSeconds != null && ttlSeconds == 0)
-          || (expiresAtMillis != null && expiresAtMillis <= wallMillis);
-    }
   }
 
   /**
@@ -241,6 +262,29 @@ public record StreamRequest(
     return action instanceof Append append
         ? append.create()
         : action instanceof Create create ? create : null;
+  }
+
+  /** Returns the call of a write that may create its stream, or null. */
+  public @Nullable Call call() {
+    Create create = creation();
+    return create == null ? null : create.call();
+  }
+
+  /** Returns whether the request sets a lifetime that would delete its stream at once. */
+  public boolean setsPastLifetime(long wallMillis) {
+    if (action instanceof SetLifetime(Long ttlSeconds, Long expiresAtMillis, _)) {
+      return isOver(ttlSeconds, expiresAtMillis, wallMillis);
+    }
+    Create create = creation();
+    return create != null
+        && !create.mayBeOver()
+        && isOver(create.ttlSeconds(), create.expiresAtMillis(), wallMillis);
+  }
+
+  private static boolean isOver(
+      @Nullable Long ttlSeconds, @Nullable Long expiresAtMillis, long wallMillis) {
+    return (ttlSeconds != null && ttlSeconds == 0)
+        || (expiresAtMillis != null && expiresAtMillis <= wallMillis);
   }
 
   /** Returns the size of the stored body in bytes, with that of its conversion. */

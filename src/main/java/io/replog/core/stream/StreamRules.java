@@ -87,6 +87,34 @@ public record StreamRules(
    * @param check what an earlier {@link ReadSource} asked for, or null
    */
   public Decision decide(StreamRequest request, @Nullable OffsetCheck check) {
+    Call call = request.call();
+    if (call == null) {
+      return decide(request, check, false);
+    }
+    Call.Fate fate = repetitions.find(request.name(), call);
+    if (fate == Call.Fate.UNKNOWN && rows.apply(request.name()) == null) {
+      return new Answer(new StreamOutcome.NotFound()); // an earlier stream may have had the write
+    }
+    Decision decision = decide(request, check, fate == Call.Fate.NEW);
+    if (fate == Call.Fate.STORED && !isDuplicate(decision)) {
+      return new Answer(new StreamOutcome.Repeated(Offset.BEGINNING));
+    }
+    if (fate != Call.Fate.STORED && decision instanceof Write write) {
+      write.frame().name(call);
+    }
+    return decision;
+  }
+
+  /** Returns whether a stream has recognized an append that it has already. */
+  private static boolean isDuplicate(Decision decision) {
+    return decision instanceof Answer(Appended _)
+        || (decision instanceof Write(_, Appended appended, _, _) && appended.isDuplicate());
+  }
+
+  /**
+   * @param isNew whether the request's call shows that no earlier attempt is stored
+   */
+  private Decision decide(StreamRequest request, @Nullable OffsetCheck check, boolean isNew) {
     StreamRow row = rows.apply(request.name());
     return switch (request.action()) {
       case Commit commit -> CommitRules.decide(this, commit);
@@ -98,9 +126,9 @@ public record StreamRules(
       case Create create when row != null -> new Answer(compare(row, create));
       case Create create -> create(request.name(), create, check);
       case Append append when row != null && !row.gone() ->
-          append(new StreamFrame(nextSequence), row, append);
+          append(new StreamFrame(nextSequence), row, append, isNew);
       case Append append when row == null && append.create() != null ->
-          createAndAppend(request.name(), append.create(), append);
+          createAndAppend(request.name(), append.create(), append, isNew);
       case Delete(Offset end) when row != null && !row.gone() ->
           end == null || isSameOffset(end, row.end())
               ? delete(row)
@@ -324,10 +352,10 @@ public record StreamRules(
   }
 
   /** Writes one frame or none, so a refused append leaves no empty stream. */
-  private Decision createAndAppend(String name, Create create, Append append) {
+  private Decision createAndAppend(String name, Create create, Append append, boolean isNew) {
     StreamFrame frame = new StreamFrame(nextSequence);
     StreamRow row = frame.create(newRow(name, settings(create, null, null), null));
-    return switch (append(frame, row, append)) {
+    return switch (append(frame, row, append, isNew)) {
       case Write(_, StreamOutcome outcome, long addedBytes, AppendDigest digest) ->
           new Write(frame, outcome, row.memoryBytes() + addedBytes, digest);
       case Answer(StreamOutcome.WrongOffset _) ->
@@ -340,7 +368,7 @@ public record StreamRules(
    * Checks closure, content type, producer, {@code If-Match}, {@code Stream-Seq} and the stated
    * settings, in this order.
    */
-  private Decision append(StreamFrame frame, StreamRow row, Append append) {
+  private Decision append(StreamFrame frame, StreamRow row, Append append, boolean isNew) {
     Producer producer = append.producer();
     Producer known = producer == null ? null : row.producer(producer.id());
     boolean isAtEnd = append.ifMatch() == null || isSameOffset(append.ifMatch(), row.end());
@@ -364,7 +392,10 @@ public record StreamRules(
     if (body == null) {
       return new Answer(new Conflict(requireNonNull(append.text()).whyNotFor(type)));
     }
-    StreamOutcome answer = producer == null ? null : checkProducer(row, producer, known);
+    // a producer's number from a deleted stream of this name is no gap
+    boolean takesAnyNumber = isNew && known == null;
+    StreamOutcome answer =
+        producer == null || takesAnyNumber ? null : checkProducer(row, producer, known);
     if (answer != null) {
       return new Answer(answer);
     }

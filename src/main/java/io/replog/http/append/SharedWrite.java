@@ -226,6 +226,9 @@ final class SharedWrite implements Write<List<StreamOutcome>> {
     StreamAnswer answer = part.answer();
     MutableHttpResponse<?> response =
         answer.respond(outcome, node, measurement.ofPart(answer.hasData() ? 1 : 0, part.size()));
+    if (isAtomic && outcome instanceof StreamOutcome.ReaderStored) {
+      response.header(StreamResponses.NEXT_OFFSET, String.valueOf(answer.position()));
+    }
     if (response.code() >= 500) {
       failedStreams.add(answer.name());
     }

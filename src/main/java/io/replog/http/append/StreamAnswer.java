@@ -2,20 +2,32 @@ package io.replog.http.append;
 
 import io.micronaut.http.MutableHttpResponse;
 import io.replog.core.AppendOutcome;
+import io.replog.core.stream.Offset;
 import io.replog.core.stream.Receipt;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
 import io.replog.http.append.AppendMetrics.Outcome;
 import io.replog.node.api.Node;
+import org.jspecify.annotations.Nullable;
 
-/** What the response to a write needs of its request. It keeps no data in memory. */
-record StreamAnswer(String name, boolean hasData, boolean isOfReader, boolean isOfProducer) {
+/**
+ * What the response to a write needs of its request. It keeps no data in memory.
+ *
+ * @param position the offset that the write stores for a reader, or null
+ */
+record StreamAnswer(
+    String name,
+    boolean hasData,
+    boolean isOfReader,
+    boolean isOfProducer,
+    @Nullable Offset position) {
   static StreamAnswer to(StreamRequest request) {
     return new StreamAnswer(
         request.name(),
         !request.action().body().isEmpty(),
         request.action() instanceof StreamRequest.StoreReader,
-        request.action() instanceof StreamRequest.Append append && append.producer() != null);
+        request.action() instanceof StreamRequest.Append append && append.producer() != null,
+        request.action() instanceof StreamRequest.StoreReader reader ? reader.offset() : null);
   }
 
   /** Counts an outcome, and returns the response to it. */
@@ -26,7 +38,7 @@ record StreamAnswer(String name, boolean hasData, boolean isOfReader, boolean is
           measurement.finish(created.isNew() ? Outcome.SATISFIED : Outcome.REPLAYED);
       case StreamOutcome.Appended appended ->
           measurement.finish(appended.isDuplicate() ? Outcome.REPLAYED : Outcome.SATISFIED);
-      case StreamOutcome.Repeated() -> measurement.finish(Outcome.REPLAYED);
+      case StreamOutcome.Repeated _ -> measurement.finish(Outcome.REPLAYED);
       case StreamOutcome.Deleted _,
           StreamOutcome.Cut _,
           StreamOutcome.ReaderStored _,

@@ -1,11 +1,14 @@
 package io.replog.http.append;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
 
 import io.micronaut.http.HttpHeaders;
+import io.micronaut.http.MediaType;
 import io.netty.handler.codec.http.HttpMethod;
 import io.replog.core.stream.Caps;
+import io.replog.core.stream.JsonSpan;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.Producer;
 import io.replog.core.stream.RowChange;
@@ -16,12 +19,14 @@ import io.replog.core.stream.StreamRequest.Action;
 import io.replog.core.stream.StreamRequest.ForkOf;
 import io.replog.core.stream.StreamSettings;
 import io.replog.http.problem.ProblemException;
+import io.replog.http.request.AppendHeaders;
 import io.replog.http.request.CapHeaders;
 import io.replog.http.request.ContentType;
 import io.replog.http.request.QueryParameters;
 import io.replog.http.request.Rfc3339;
 import io.replog.http.request.StreamPath;
 import io.replog.text.Mark;
+import io.replog.text.ProducerIds;
 import java.util.List;
 import java.util.function.Function;
 import java.util.regex.Matcher;
@@ -38,6 +43,7 @@ final class StreamRequestReader {
   static final String PRODUCER_SEQ = "Producer-Seq";
   static final String PRODUCER_ID = "Producer-Id";
   private static final String SEQ = "Stream-Seq";
+  private static final String CREATE = "Replog-Create";
   private static final String RETENTION = "Replog-Retention";
   private static final String TTL = "Stream-TTL";
   private static final String EXPIRES_AT = "Stream-Expires-At";
@@ -50,6 +56,8 @@ final class StreamRequestReader {
       List.of(
           HttpHeaders.CONTENT_TYPE,
           HttpHeaders.IF_MATCH,
+          AppendHeaders.IDEMPOTENCY_KEY,
+          CREATE,
           RETENTION,
           CapHeaders.APPENDS,
           CapHeaders.BYTES,
@@ -132,10 +140,6 @@ final class StreamRequestReader {
     }
   }
 
-  static boolean isFork(HttpHeaders headers) {
-    return headers.contains(FORKED_FROM);
-  }
-
   private Action create(byte[] bytes) {
     String type = contentType();
     StatedSettings settings = settings();
@@ -193,7 +197,17 @@ final class StreamRequestReader {
           "the body is empty; send data, or close the stream with " + CLOSED + ": true");
     }
     String type = bytes.length == 0 ? null : contentType();
-    return StreamInput.append(type, bytes, closes, producer, seq, ifMatch(), settings());
+    StreamRequest.Append append =
+        StreamInput.append(type, bytes, closes, producer, seq, ifMatch(), settings());
+    StreamRequest.Create create = header(CREATE, json -> creation(json, type));
+    return create == null ? append : append.creating(create);
+  }
+
+  private static StreamRequest.Create creation(String json, @Nullable String typeOfData) {
+    return WritesReader.creation(
+        JsonSpan.of(json.getBytes(UTF_8)),
+        requireNonNullElse(typeOfData, MediaType.APPLICATION_JSON),
+        false);
   }
 
   private static Offset offsetIn(byte[] sent) {
@@ -262,7 +276,12 @@ final class StreamRequestReader {
           "give all of %s, %s and %s, or none"
               .formatted(PRODUCER_ID, PRODUCER_EPOCH, PRODUCER_SEQ));
     }
-    return null;
+    return header(AppendHeaders.IDEMPOTENCY_KEY, StreamRequestReader::producerOfKey);
+  }
+
+  private static Producer producerOfKey(String value) {
+    String key = requireNonNull(AppendHeaders.key(List.of(value)));
+    return new Producer(Producer.checkId(ProducerIds.ofKey(key)), 0, 0);
   }
 
   private @Nullable ForkOf fork() {

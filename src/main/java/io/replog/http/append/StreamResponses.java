@@ -49,11 +49,11 @@ public final class StreamResponses {
                       closed))
               .header(HttpHeaders.CONTENT_TYPE, type);
       case StreamOutcome.Appended appended -> appended(appended, hasData);
-      case StreamOutcome.Deleted(),
-          StreamOutcome.Cut(),
-          StreamOutcome.ReaderStored(),
-          StreamOutcome.Repeated() ->
+      case StreamOutcome.Deleted(), StreamOutcome.Cut(), StreamOutcome.ReaderStored() ->
           HttpResponse.noContent();
+      case StreamOutcome.Repeated(Offset next) ->
+          HttpResponse.noContent()
+              .header(NEXT_OFFSET, next.equals(Offset.BEGINNING) ? "-1" : next.toString());
       case StreamOutcome.Committed _, StreamOutcome.CommitRefused _ ->
           throw new IllegalArgumentException("a commit has a response for each write");
       case StreamOutcome.LifetimeSet(Offset next, boolean closed) ->

@@ -30,7 +30,6 @@ final class StreamWrite implements Write<StreamOutcome> {
   private final Node node;
   private final Caller caller;
   private final ReadExecutor readers;
-  private final boolean isFork;
   private final boolean mustBeNew;
 
   /** The URL by which the client reaches the stream; null unless the request may create it. */
@@ -38,6 +37,8 @@ final class StreamWrite implements Write<StreamOutcome> {
 
   /** Known after {@link #parse}. */
   private @Nullable StreamAnswer answer;
+
+  private boolean mayBeOvertaken;
 
   /**
    * @param readers reads the log for a fork or a position
@@ -58,7 +59,6 @@ final class StreamWrite implements Write<StreamOutcome> {
     this.caller = caller;
     this.readers = readers;
     boolean creates = target instanceof StreamTarget.Stream && method.equals(HttpMethod.PUT);
-    this.isFork = creates && StreamRequestReader.isFork(headers);
     this.mustBeNew = creates && "*".equals(headers.get(HttpHeaders.IF_NONE_MATCH));
     this.location = creates ? origin(headers, connection) + target.path() : null;
   }
@@ -72,6 +72,7 @@ final class StreamWrite implements Write<StreamOutcome> {
       RequestAuthenticator.requireReach(caller, create.fork().source());
     }
     answer = StreamAnswer.to(request);
+    mayBeOvertaken = request.mayBeOvertaken();
     return new Parsed<>(
         answer.hasData() ? 1 : 0,
         request.size(),
@@ -115,9 +116,7 @@ final class StreamWrite implements Write<StreamOutcome> {
 
   @Override
   public boolean mayBeOvertaken() {
-    return isFork
-        || target instanceof StreamTarget.Start
-        || target instanceof StreamTarget.Position;
+    return mayBeOvertaken;
   }
 
   /** Returns the scheme and the host that the client has used; empty if it has named no host. */

@@ -39,7 +39,7 @@ final class WriteResults {
   }
 
   /**
-   * @param isRepeated whether the writes are those of an earlier commit, whose offsets are unknown
+   * @param isRepeated whether the writes are those of an earlier commit
    */
   static MutableHttpResponse<?> of(
       Collection<MutableHttpResponse<?>> responses, boolean isRepeated) {
@@ -49,7 +49,6 @@ final class WriteResults {
               json.writeStartObject();
               if (isRepeated) {
                 json.writeBooleanProperty("repeated", true);
-                responses.forEach(one -> one.getHeaders().remove(StreamResponses.NEXT_OFFSET));
               }
               json.writeArrayPropertyStart("results");
               responses.forEach(response -> write(json.writeStartObject(), response));

@@ -6,6 +6,7 @@ import static io.replog.http.append.StreamRequestReader.MAX_NUMBER;
 import static java.util.Objects.requireNonNullElse;
 
 import io.micronaut.http.MediaType;
+import io.replog.core.stream.Call;
 import io.replog.core.stream.Caps;
 import io.replog.core.stream.JsonSpan;
 import io.replog.core.stream.Offset;
@@ -45,7 +46,16 @@ final class WritesReader {
           "position");
   private static final List<String> OF_PRODUCER = List.of("id", "epoch", "seq");
   private static final List<String> OF_CREATE =
-      List.of("contentType", "ttl", "expiresAt", "retention", "maxAppends", "maxBytes", "maxAge");
+      List.of(
+          "contentType",
+          "ttl",
+          "expiresAt",
+          "retention",
+          "maxAppends",
+          "maxBytes",
+          "maxAge",
+          "call",
+          "callAgeMs");
 
   private final JsonMembers write;
 
@@ -189,10 +199,15 @@ final class WritesReader {
     return Producer.checkId(id);
   }
 
-  private static Create creation(JsonSpan object, String typeOfData, boolean closed) {
+  /** Parses the member {@code create}, which is also the value of {@code Replog-Create}. */
+  static Create creation(JsonSpan object, String typeOfData, boolean closed) {
     var create = new JsonMembers("\"create\"", object, OF_CREATE);
     if (create.has("ttl")) {
       create.forbid("does not go with \"ttl\"", "expiresAt");
+    }
+    String callId = create.text("call", Call::checkId);
+    if (callId == null) {
+      create.forbid("needs \"call\"", "callAgeMs");
     }
     return new Create(
         StreamInput.typeOfStream(
@@ -207,6 +222,8 @@ final class WritesReader {
         new Caps(
             requireNonNullElse(create.number("maxAppends", 1, MAX_NUMBER), 0L),
             requireNonNullElse(create.number("maxBytes", 1, MAX_NUMBER), 0L),
-            requireNonNullElse(create.number("maxAge", 1, StreamRequest.MAX_TTL_SECONDS), 0L)));
+            requireNonNullElse(create.number("maxAge", 1, StreamRequest.MAX_TTL_SECONDS), 0L)),
+        false,
+        callId == null ? null : new Call(callId, create.number("callAgeMs", 0, MAX_NUMBER)));
   }
 }

@@ -10,6 +10,7 @@ import static io.replog.http.route.Permission.RAW;
 import static io.replog.http.route.Permission.READ;
 import static io.replog.http.route.Route.route;
 import static io.replog.http.route.StorageOptions.CLOSE;
+import static io.replog.http.route.StorageOptions.CREATE;
 import static io.replog.http.route.StorageOptions.EXPIRY;
 import static io.replog.http.route.StorageOptions.FORK;
 import static io.replog.http.route.StorageOptions.IF_MATCH;
@@ -96,7 +97,7 @@ public final class RouteTable {
               .taking(EXPIRY, LIMITS, CLOSE, FORK, IF_NONE_MATCH)
               .with(Reach.STREAM),
           write("POST", "/v1/stream/{name}", APPEND, Label.STREAM_WRITE)
-              .taking(PRODUCER, EXPIRY, LIMITS, CLOSE, IF_MATCH)
+              .taking(KEY, CREATE, PRODUCER, EXPIRY, LIMITS, CLOSE, IF_MATCH)
               .with(Reach.STREAM),
           write("DELETE", "/v1/stream/{name}", APPEND, Label.STREAM_WRITE)
               .taking(IF_MATCH)

@@ -4,6 +4,7 @@ import io.netty.handler.codec.http.HttpHeaders;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.util.AsciiString;
 import io.replog.http.problem.Problem;
+import io.replog.http.request.StreamPath;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
@@ -15,10 +16,8 @@ import org.jspecify.annotations.Nullable;
  * rejects those that it does not apply, because their sender would rely on them.
  */
 public enum StorageOptions {
-  KEY(
-      "only an append of messages takes it. A stream recognizes a repeated append by Producer-Id:"
-          + " send the key in that header, with Producer-Epoch: 0 and Producer-Seq: 0",
-      "Idempotency-Key"),
+  KEY("give a write the member \"key\"", "Idempotency-Key"),
+  CREATE("only a POST to a stream takes it", "Replog-Create"),
   PRODUCER(
       "only a POST to a stream takes it",
       "Producer-Id",
@@ -64,11 +63,7 @@ public enum StorageOptions {
     Set<StorageOptions> taken = route.options();
     for (StorageOptions option : ALL) {
       AsciiString given = taken.contains(option) ? null : option.findIn(request.headers());
-      // the producer's headers already keep such an append from being stored twice
-      if (given != null
-          && !(option == KEY
-              && taken.contains(PRODUCER)
-              && request.headers().contains("Producer-Id"))) {
+      if (given != null && !option.isHarmless(request.headers(), route)) {
         return Problem.invalid(
             "%s does not apply the header %s, and has changed nothing; %s"
                 .formatted(route.name(), given, option.advice));
@@ -79,6 +74,15 @@ public enum StorageOptions {
 
   static Set<StorageOptions> all() {
     return EnumSet.allOf(StorageOptions.class);
+  }
+
+  /**
+   * Many senders add a key to each request, and of the routes that do not apply it, only one can
+   * store data twice. The protocol counts every {@code Stream-Closed} but {@code true} as absent.
+   */
+  private boolean isHarmless(HttpHeaders given, Route route) {
+    return (this == KEY && !route.path().equals(StreamPath.WRITES))
+        || (this == CLOSE && !given.contains(headers.getFirst(), "true", true));
   }
 
   private @Nullable AsciiString findIn(HttpHeaders given) {

@@ -5,11 +5,14 @@ import io.replog.core.Entry;
 import io.replog.core.Frame;
 import io.replog.core.SlewedClock;
 import io.replog.core.stream.AppendDigest;
+import io.replog.core.stream.Call;
 import io.replog.core.stream.DigestQueue;
 import io.replog.core.stream.Producer;
 import io.replog.core.stream.Repetitions;
 import io.replog.core.stream.StreamBody;
+import io.replog.core.stream.StreamEntry;
 import io.replog.core.stream.StreamRow;
+import io.replog.core.stream.StreamRules;
 import io.replog.core.stream.StreamTable;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -22,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The appends at number 0 of the last three minutes. A row forgets its oldest producer at {@link
  * StreamRow#MAX_PRODUCERS}, however young that is, and would take its repeated number 0 for new.
- * Each master and standby has one such memory for all its roles.
+ * The memory also has the {@link Call}s of that time, which outlast their streams. Each master and
+ * standby has one such memory for all its roles.
  *
  * <p>The {@link StreamApplier} adds the committed appends. The active master also adds its own when
  * they get their sequences, because uncommitted keys already push others out of the row. On the
@@ -31,8 +35,16 @@ import org.jspecify.annotations.Nullable;
 public final class RecentAppends implements Repetitions {
   private static final long MAX_MILLIS = SlewedClock.maxMillisIn(Duration.ofMinutes(3));
 
+  /** The epoch of a time that only the node's clock dates, because no entry follows it. */
+  private static final long UNDATED = Long.MAX_VALUE;
+
   /** With this {@code producer-age}, an append has left before the sweep forgets its producer. */
   private static final Duration HARMLESS_PRODUCER_AGE = Duration.ofMinutes(4);
+
+  /**
+   * A repetition states the age of its call when it leaves, and arrives at most this much later.
+   */
+  private static final Duration TRANSIT = Duration.ofSeconds(2);
 
   /** The memory that these appends may take. */
   public interface Room {
@@ -50,6 +62,14 @@ public final class RecentAppends implements Repetitions {
   private final EpochSpans spans = new EpochSpans();
   private final ArrayDeque<Unapplied> unapplied = new ArrayDeque<>();
   private final Map<AppendDigest, Long> unappliedSequences = new HashMap<>();
+  private final Map<AppendDigest, Long> unappliedCalls = new HashMap<>();
+
+  /** The time of the newest digest that has left, or null. */
+  private DigestQueue.@Nullable Time forgotten;
+
+  /** A time after all entries that the node has not replayed; null if it has replayed all. */
+  private DigestQueue.@Nullable Time skipped;
+
   private ElapsedTime.Gaps gaps = (_, _, _) -> 0;
   private boolean followsSweep;
 
@@ -78,10 +98,26 @@ public final class RecentAppends implements Repetitions {
     return new Repeated(orderOf(digests.ofSecond(row, producer)) < first);
   }
 
-  /** Takes an append of the active master whose frame ends at this sequence. */
-  public void onSequenced(long sequence, AppendDigest digest) {
-    unapplied.add(new Unapplied(sequence, digest));
-    unappliedSequences.put(digest, sequence);
+  @Override
+  public Call.Fate find(String name, Call call) {
+    AppendDigest digest = digests.ofCall(name, call.id());
+    if (unappliedCalls.containsKey(digest) || applied.positionOf(digest) != DigestQueue.ABSENT) {
+      return Call.Fate.STORED;
+    }
+    Long age = call.ageMillis();
+    return age == null || (isOlder(forgotten, age) && isOlder(skipped, age))
+        ? Call.Fate.NEW
+        : Call.Fate.UNKNOWN;
+  }
+
+  /** Takes a write of the active master whose frame ends at this sequence. */
+  public void onSequenced(long sequence, StreamRules.Write write) {
+    AppendDigest digest = write.digest();
+    if (digest != null) {
+      unapplied.add(new Unapplied(sequence, digest));
+      unappliedSequences.put(digest, sequence);
+    }
+    write.frame().forEachCall((name, id) -> unappliedCalls.put(digests.ofCall(name, id), sequence));
   }
 
   /** Forgets the unapplied appends above a sequence, because other frames may take their places. */
@@ -89,6 +125,7 @@ public final class RecentAppends implements Repetitions {
     while (!unapplied.isEmpty() && unapplied.getLast().sequence() > sequence) {
       remove(unapplied.removeLast());
     }
+    unappliedCalls.values().removeIf(last -> last > sequence);
   }
 
   public long bytes() {
@@ -98,7 +135,7 @@ public final class RecentAppends implements Repetitions {
   /** Called at every heartbeat. Frees the old appends, and more of them if the heap is short. */
   public void tick() {
     while (!applied.isEmpty() && millisSince(applied.oldest()) > MAX_MILLIS) {
-      applied.removeOldest();
+      removeOldest();
     }
     if (room == null) {
       return;
@@ -108,7 +145,7 @@ public final class RecentAppends implements Repetitions {
     long age = 0;
     while (!applied.isEmpty() && applied.bytes() > limit) {
       age = millisSince(applied.oldest());
-      count += applied.removeOldest();
+      count += removeOldest();
     }
     if (count > 0) {
       room.onEvicted(count, age);
@@ -131,6 +168,30 @@ public final class RecentAppends implements Repetitions {
   /** The time of discarded entries may overlap with that of the epoch which replaces them. */
   void onTruncated() {
     spans.clear();
+  }
+
+  /** Notes that the table begins after entries that this memory has not seen. */
+  void onSkipped() {
+    skipped = new DigestQueue.Time(UNDATED, 0, nanoTime.getAsLong());
+  }
+
+  /** Takes a committed frame, before its effects. */
+  void onApplied(Frame frame) {
+    if (room == null || !StreamEntry.isStreamFrame(frame)) {
+      return;
+    }
+    Entry last = frame.last();
+    if (skipped != null && skipped.epoch() == UNDATED) {
+      skipped = new DigestQueue.Time(last.epoch(), last.timestamp(), skipped.nanos());
+      spans.add(last.epoch(), last.timestamp());
+    }
+    StreamEntry.forEachCall(
+        frame,
+        (name, id) -> {
+          AppendDigest digest = digests.ofCall(name, id);
+          unappliedCalls.remove(digest);
+          add(digest, last);
+        });
   }
 
   /** Takes one effect of a committed frame. */
@@ -171,6 +232,17 @@ public final class RecentAppends implements Repetitions {
       found = oldest.sequence() == sequence ? oldest.digest() : null;
     }
     return found;
+  }
+
+  private int removeOldest() {
+    forgotten = applied.oldest();
+    return applied.removeOldest();
+  }
+
+  /** Returns whether a time is surely before the first attempt of a call. */
+  private boolean isOlder(DigestQueue.@Nullable Time time, long callMillis) {
+    return time == null
+        || millisSince(time) > SlewedClock.maxMillisIn(TRANSIT.plusMillis(callMillis));
   }
 
   private void remove(Unapplied append) {

@@ -97,6 +97,9 @@ public final class StreamApplier {
     this.hold = new StreamHold(this, loop, false);
     this.queuedFrom = log.lastSequence() + 1;
     recent.onEntry(log.lastEpoch(), log.lastTimestamp());
+    if (applied > 0) {
+      recent.onSkipped();
+    }
   }
 
   /** Returns the last sequence that the table reflects. */
@@ -252,6 +255,9 @@ public final class StreamApplier {
 
   private void replace(StreamTable next, long sequence) {
     table = next;
+    if (sequence > 0) {
+      recent.onSkipped();
+    }
     undescribed.clear();
     snapshot.clear();
     applied = sequence;
@@ -318,6 +324,7 @@ public final class StreamApplier {
     hasAppliedStream |= size > 0;
     memoryBytes = table.memoryBytes();
     producerBytes = table.producerBytes();
+    recent.onApplied(frame);
     for (StreamTable.Applied change : changes) {
       recent.onApplied(frame, change);
       hold.onChange(change, frame.last().sequence());

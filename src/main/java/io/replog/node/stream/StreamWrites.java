@@ -47,12 +47,6 @@ import org.jspecify.annotations.Nullable;
 public final class StreamWrites {
   private static final WriteConcern MAJORITY = new WriteConcern.Majority();
 
-  private static final StreamOutcome LIFETIME_IS_OVER =
-      new StreamOutcome.Invalid(
-          "a TTL of 0 or a time in the past would delete the stream at once. To delete it, send"
-              + " DELETE /v1/stream/NAME; to keep it for ever, call keep, which is DELETE"
-              + " /v1/lifetimes/NAME");
-
   private static final Duration FENCE_PATIENCE = Duration.ofSeconds(10);
   private static final Duration FENCE_POLL = Duration.ofMillis(50);
 
@@ -255,9 +249,10 @@ public final class StreamWrites {
     if (!context.config().streams().enabled()) {
       return answerNow(new StreamOutcome.Disabled(), onResult);
     }
-    if (request.action() instanceof SetLifetime lifetime
-        && lifetime.isOver(context.loop().currentTimeMillis())) {
-      return answerNow(LIFETIME_IS_OVER, onResult);
+    for (StreamRequest part : request.parts()) {
+      if (part.setsPastLifetime(context.loop().currentTimeMillis())) {
+        return answerNow(lifetimeIsOver(part), onResult);
+      }
     }
     if (waiting() + log.waiting() >= limit) {
       return refuseNow(new Refusal.Overloaded(limit), onResult);
@@ -271,6 +266,15 @@ public final class StreamWrites {
       return refuseNow(new Refusal.CompactionOff(), onResult);
     }
     return decide(request, null, onResult, readers);
+  }
+
+  private static StreamOutcome lifetimeIsOver(StreamRequest write) {
+    return new StreamOutcome.Invalid(
+        "a TTL of 0 or a time in the past would delete the stream at once. "
+            + (write.action() instanceof SetLifetime
+                ? "To delete it, send DELETE /v1/stream/NAME; to keep it for ever, call keep, which"
+                    + " is DELETE /v1/lifetimes/NAME"
+                : "To keep " + write.name() + " for ever, create it without ttl and expiresAt"));
   }
 
   /** A client may repeat the creation of a stream with caps while compaction is paused. */
@@ -397,10 +401,8 @@ public final class StreamWrites {
     Cancellable handle =
         log.append(append, outcome -> onResult.accept(outcomeOf(outcome, success)));
     boolean hasSequence = record(write.frame(), first, write.addedBytes());
-    if (hasSequence && write.digest() != null) {
-      context.localLog().streams().recent().onSequenced(log.nextSequence() - 1, write.digest());
-    }
     if (hasSequence) {
+      context.localLog().streams().recent().onSequenced(log.nextSequence() - 1, write);
       upkeeps.forEach(Runnable::run);
     }
     return handle;

@@ -79,8 +79,7 @@ public final class ForkTable implements Links.Lookup<RuntimeException> {
 
   public void delete(String name) {
     StreamRules rules =
-        new StreamRules(
-            table::get, last() + 1, 0, () -> 1, false, (_, _, _) -> new Repetitions.Unseen(null));
+        new StreamRules(table::get, last() + 1, 0, () -> 1, false, new NoRepetitions());
     add(rules.delete(table.get(name)).frame());
   }
 

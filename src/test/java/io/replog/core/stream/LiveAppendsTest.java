@@ -135,12 +135,7 @@ class LiveAppendsTest {
   private void delete(String name) {
     StreamRules rules =
         new StreamRules(
-            log.table::get,
-            log.entries.size() + 1L,
-            0,
-            () -> 1,
-            false,
-            (_, _, _) -> new Repetitions.Unseen(null));
+            log.table::get, log.entries.size() + 1L, 0, () -> 1, false, new NoRepetitions());
     log.add(StreamEntry.KEY, rules.delete(log.table.get(name)).frame().payloads());
   }
 }

@@ -44,4 +44,12 @@ public final class StreamRequests {
   public static Append produce(String producer, long epoch, long seq, String text) {
     return new Append(TEXT, body(text), false, new Producer(producer, epoch, seq), null);
   }
+
+  /** Returns an append that creates its stream, as a library sends it. */
+  public static StreamRequest.Append creating(Producer producer, String text, Call call) {
+    var create =
+        new StreamRequest.Create(
+            TEXT, StreamBody.EMPTY, false, null, null, null, false, Caps.NONE, false, call);
+    return new StreamRequest.Append(TEXT, body(text), false, producer, null, null).creating(create);
+  }
 }

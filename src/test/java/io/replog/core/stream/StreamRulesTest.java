@@ -427,6 +427,31 @@ class StreamRulesTest {
   }
 
   @Test
+  void aRepeatedCommitReturnsEachWritesConditionAndElseItsStreamsEnd() {
+    List.of("stock", "audit", "gone").forEach(name -> send(name, put("a")));
+    Offset at = end("stock");
+    var sale =
+        new StreamRequest.Append(
+            StreamRequests.TEXT,
+            StreamRequests.body("b"),
+            false,
+            new Producer("p", 0, 0),
+            null,
+            at);
+    StreamRequest[] writes = {to("stock", sale), to("audit", append("b")), to("gone", append("b"))};
+    commit(writes);
+    send("stock", append("of a rival"));
+    send("gone", new StreamRequest.Delete());
+
+    List<StreamOutcome> results = ((StreamOutcome.Committed) commit(writes)).results();
+
+    assertThat(((StreamOutcome.Appended) results.getFirst()).next()).isEqualTo(at);
+    assertThat(results)
+        .endsWith(
+            new StreamOutcome.Repeated(end("audit")), new StreamOutcome.Repeated(Offset.BEGINNING));
+  }
+
+  @Test
   void aJobsStateOutlastsAStateEntryAndEndsWithAnyPosition() {
     send("s", put("a"));
     JobState job = JobState.NONE.byLease(3, 4).deferred(5000, 1).failed(1, true).paused(9000);
@@ -453,12 +478,7 @@ class StreamRulesTest {
 
   private StreamRules rules() {
     return new StreamRules(
-        rows::get,
-        log.size() + 1L,
-        clockMillis,
-        () -> nextId++,
-        false,
-        (_, _, _) -> new Repetitions.Unseen(null));
+        rows::get, log.size() + 1L, clockMillis, () -> nextId++, false, new NoRepetitions());
   }
 
   private StreamOutcome send(String name, Action action) {

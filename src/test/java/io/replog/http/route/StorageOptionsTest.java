@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.core.stream.Offset;
+import io.replog.core.stream.Producer;
 import io.replog.core.stream.StreamOutcome;
+import io.replog.core.stream.StreamRequest;
 import io.replog.http.harness.Api;
 import io.replog.http.harness.Api.Answer;
 import io.replog.http.harness.RecordedStreams;
@@ -26,7 +28,7 @@ class StorageOptionsTest {
   /** Each item has the headers of one request, which a bar separates. */
   private static final List<String> OPTIONS =
       List.of(
-          "Idempotency-Key: k",
+          "Replog-Create: {}",
           PRODUCER,
           "Stream-Seq: 1",
           "Stream-TTL: 7",
@@ -44,10 +46,7 @@ class StorageOptionsTest {
 
   /** These headers have their effect elsewhere than in the request that a stream gets. */
   private static final Map<String, String> APPLIED_ELSEWHERE =
-      Map.of(
-          "POST /messages", "Idempotency-Key: k",
-          "POST /", "Idempotency-Key: k",
-          "PUT /v1/stream/{name}", "If-None-Match: *");
+      Map.of("PUT /v1/stream/{name}", "If-None-Match: *");
 
   @AutoClose private static final Api api = Api.start();
 
@@ -91,14 +90,29 @@ class StorageOptionsTest {
   }
 
   @Test
-  void aStreamTakesAnIdempotencyKeyOnlyBesideAProducer() {
-    Answer alone = send("POST", "/v1/stream/s", "pay", "Idempotency-Key: k");
+  void aStreamTakesAnIdempotencyKeyAsTheAppendsKeyUnlessItHasAProducer() {
+    send("POST", "/v1/stream/s", "pay", "Idempotency-Key: order 7");
+    send("POST", "/v1/stream/s", "pay", "Idempotency-Key: k|" + PRODUCER);
 
-    assertThat(alone.status()).isEqualTo(400);
-    assertThat(alone.body()).contains("Producer-Id");
-    assertThat(streams.requests).isEmpty();
-    assertThat(send("POST", "/v1/stream/s", "pay", "Idempotency-Key: k|" + PRODUCER).status())
-        .isEqualTo(204);
+    assertThat(streams.requests)
+        .map(request -> ((StreamRequest.Append) request.action()).producer())
+        .containsExactly(new Producer("order%207", 0, 0), new Producer("p", 0, 0));
+    assertThat(send("POST", "/v1/stream/s", "pay", "Idempotency-Key: " + "/".repeat(99)).body())
+        .contains("Idempotency-Key");
+  }
+
+  @Test
+  void onlyARouteThatCouldStoreDataTwiceRejectsAKey() {
+    assertThat(send("POST", "/v1/writes", "{}", "Idempotency-Key: k").body())
+        .contains("Idempotency-Key");
+    assertThat(send("PUT", "/v1/stream/s", "a", "Idempotency-Key: k").status()).isEqualTo(204);
+    assertThat(send("DELETE", "/v1/stream/s", "", "Idempotency-Key: k").status()).isEqualTo(204);
+  }
+
+  @Test
+  void aStreamClosedThatIsNotTrueCountsAsAbsent() {
+    assertThat(send("DELETE", "/v1/stream/s", "", "Stream-Closed: false").status()).isEqualTo(204);
+    assertThat(send("DELETE", "/v1/stream/s", "", "Stream-Closed: True").status()).isEqualTo(400);
   }
 
   @ParameterizedTest

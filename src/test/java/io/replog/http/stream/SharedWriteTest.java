@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 import io.replog.core.AppendOutcome;
 import io.replog.core.NodeRole;
 import io.replog.core.Refusal;
+import io.replog.core.stream.Call;
 import io.replog.core.stream.Caps;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.Producer;
@@ -205,7 +206,7 @@ class SharedWriteTest {
   }
 
   @Test
-  void aCommitIsOneRequestAndARepetitionHasNoOffsets() {
+  void aCommitIsOneRequestAndARepetitionHasEveryOffset() {
     var appended = new StreamOutcome.Appended(true, END, false, new Producer("k", 0, 0), 7);
     streams.answer(new StreamOutcome.Committed(List.of(appended, appended), false));
     String[] writes = {"{'stream':'s','append':[1],'key':'k'}", "{'stream':'t','at':'-1'}"};
@@ -216,12 +217,39 @@ class SharedWriteTest {
         .isEqualTo(new StreamRequest.Expect(Offset.BEGINNING));
 
     streams.answer(
-        new StreamOutcome.Committed(List.of(appended, new StreamOutcome.Repeated()), true));
+        new StreamOutcome.Committed(
+            List.of(appended, new StreamOutcome.Repeated(Offset.BEGINNING)), true));
     Answer repeated = commit(writes);
     assertThat(repeated.json()).containsEntry("repeated", true);
-    assertThat(repeated.body()).doesNotContain("offset");
+    assertThat(repeated.body()).contains("\"offset\":\"" + END, "\"offset\":\"-1\"");
     ApiDocument.of(api).assertDeclared("POST", "/v1/writes", repeated);
     assertThat(statuses(write(writes[1]))).as("outside a commit").containsExactly(400);
+  }
+
+  @Test
+  void aPositionInACommitReturnsItsOffset() {
+    streams.answer(new StreamOutcome.Committed(List.of(new StreamOutcome.ReaderStored()), false));
+
+    assertThat(commit("{'stream':'s','reader':'r','position':'" + END + "'}").body())
+        .contains(END.toString());
+  }
+
+  @Test
+  void aLoneAppendTakesTheMemberCreateInAHeader() {
+    String create = "{'ttl':60,'call':'%s','callAgeMs':7}".formatted("a".repeat(32));
+    write("{'stream':'s','append':[1],'create':" + create + "}");
+    api.post("/v1/stream/s", "[1]", "Replog-Create", create.replace('\'', '"'));
+
+    assertThat(streams.requests).hasSize(2);
+    assertThat(streams.requests.getLast().creation())
+        .isEqualTo(streams.requests.getFirst().creation());
+    assertThat(streams.requests.getLast().call()).isEqualTo(new Call("a".repeat(32), 7L));
+    for (String bad :
+        List.of("true", "{", "{\"call\":\"7\"}", "{\"callAgeMs\":1}", "{\"tll\":1}")) {
+      Answer refused = api.post("/v1/stream/s", "[1]", "Replog-Create", bad);
+      assertThat(refused.status()).as(bad).isEqualTo(400);
+      assertThat(refused.body()).contains("Replog-Create");
+    }
   }
 
   @Test

@@ -292,8 +292,13 @@ class StreamWriteTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"'', 3", "'Stream-Forked-From: /v1/stream/a\r\n', 1"})
-  void pipelinedWritesOverlapButNoneOvertakesAFork(String header, int begun) throws IOException {
+  @CsvSource({
+    "'', 3",
+    "'Stream-Forked-From: /v1/stream/a\r\n', 1",
+    "'Replog-Max-Appends: 1\r\n', 1"
+  })
+  void pipelinedWritesOverlapButNoneOvertakesAForkOrACap(String header, int begun)
+      throws IOException {
     streams.outcome = new CompletableFuture<>();
     String put = "PUT " + PATH + " HTTP/1.1\r\nHost: localhost\r\n" + header + "\r\n";
     try (Socket client = api.connect()) {

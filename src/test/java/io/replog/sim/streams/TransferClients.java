@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends commits: transfers between accounts, which it repeats, and the finishes of jobs with their
- * effects, which a frozen worker sends again. The {@link TransferInvariants} check them.
+ * effects, which a frozen worker sends again. The {@link TransferInvariants} check them. It also
+ * drives the {@link MailClients}.
  */
 public final class TransferClients {
   private static final long MILLI = 1_000_000;
@@ -43,6 +44,7 @@ public final class TransferClients {
   private final Map<String, Long> counts;
   private final TransferInvariants invariants = new TransferInvariants();
   private final Map<SimNode, Long> checkedSequences = new HashMap<>();
+  private final MailClients mails;
   private int transfers;
   private int checked;
 
@@ -60,12 +62,18 @@ public final class TransferClients {
     this.committed = log.forgetting().committed;
     this.random = random;
     this.counts = counts;
+    this.mails =
+        new MailClients(
+            random, () -> clock.nowNanos() / MILLI, this::send, this::later, this::count);
   }
 
   /** Plans the commits, spread over the given time. */
   public void start(Duration length) {
     for (long i = 2 * length.toSeconds(); i > 0; i--) {
       later(length.toMillis(), random.nextInt(3) == 0 ? this::finishJob : this::transfer);
+    }
+    for (long i = length.toSeconds() / 2; i > 0; i--) {
+      later(length.toMillis(), mails::sendMail);
     }
   }
 
@@ -82,6 +90,7 @@ public final class TransferClients {
 
   private void readLog() {
     while (checked < committed.size()) {
+      mails.onCommitted(committed.get(checked));
       invariants.onCommitted(committed.get(checked++));
     }
   }
@@ -110,7 +119,6 @@ public final class TransferClients {
     send(
         commit,
         outcome -> {
-          readLog();
           if (outcome instanceof StreamOutcome.Committed done) {
             invariants.onAcknowledged(id);
             count(done.isRepeated() ? "repeated commit" : Hazard.COMMITS.name());
@@ -176,7 +184,14 @@ public final class TransferClients {
     SimNode master = anyLeader();
     if (master != null) {
       // the check of an answer waits for the end of the turn in which the master has committed
-      Consumer<StreamOutcome> afterTurn = outcome -> later(1, () -> onOutcome.accept(outcome));
+      Consumer<StreamOutcome> afterTurn =
+          outcome ->
+              later(
+                  1,
+                  () -> {
+                    readLog();
+                    onOutcome.accept(outcome);
+                  });
       DirectWrites.send(clock, random, master, commit, afterTurn);
     }
   }

@@ -55,7 +55,9 @@ public final class TransferInvariants {
   /** Takes the next committed entry. */
   void onCommitted(Entry entry) {
     StreamText text = ForgettingModel.concerns(entry) ? StreamText.of(entry) : null;
-    if (text == null || !text.name().startsWith(PREFIX)) {
+    if (text == null
+        || !text.name().startsWith(PREFIX)
+        || text.name().startsWith(MailClients.PREFIX)) {
       return;
     }
     if (text.is("create") || text.is("state")) {

@@ -51,7 +51,7 @@ long serve(ReplogClient client, String command, String[] item) throws Exception 
         client.work(
             item[1],
             item[0],
-            Claim.Options.DEFAULT,
+            Claim.Options.DEFAULT.withLimit(100),
             claim ->
                 count.addAndGet(claim.page().jsonValues().size()) < Long.parseLong(item[2])
                     ? Claim.Result.DONE

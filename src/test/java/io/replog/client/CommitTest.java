@@ -2,11 +2,17 @@ package io.replog.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.awaitility.Awaitility.await;
 
-import io.replog.client.NamedStream.AppendOptions;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -18,56 +24,20 @@ class CommitTest {
   private static final String UNKNOWN = "{\"type\":\"urn:replog:problem:unknown-outcome\"}";
   private static final String NOT_FOUND = "{\"type\":\"urn:replog:problem:not-found\"";
   private static final byte[] ONE = "1".getBytes(UTF_8);
-  private static final Write ORDER =
-      Write.append("order", AppendOptions.NONE.withCreate(true), JSON, ONE);
   private static final Write STOCK = Write.append("stock", JSON, ONE);
 
   @AutoClose private final StubNode node = new StubNode();
   @AutoClose private final ReplogClient client = new ReplogClient(node.url());
 
   @Test
-  void aRepetitionHasTheSameKeyOnAStreamThatExists() throws ClientException {
-    node.answers(504, PROBLEM, UNKNOWN)
-        .answers(200, JSON, "{\"repeated\":true,\"results\":[{\"status\":204},{\"status\":204}]}");
-
-    assertThat(client.commit(List.of(ORDER, STOCK))).containsExactly("", "");
-
-    assertThat(bodies()).hasSize(2).containsOnly(bodies().getFirst());
-    assertThat(bodies().getFirst())
-        .containsOnlyOnce("producer")
-        .containsPattern("create.*stock.*replog:");
-  }
-
-  @Test
-  void aRepetitionNeverCreatesTheStreamOfItsKey() {
-    node.answers(504, PROBLEM, UNKNOWN)
-        .answers(404, PROBLEM, NOT_FOUND + ",\"failed\":[{\"index\":0,\"status\":404}]}");
-
-    assertThat(failureOf(ORDER).isOutcomeUnknown()).isTrue();
-    assertThat(bodies().getFirst()).contains("create");
-    assertThat(bodies().getLast()).doesNotContain("create");
-  }
-
-  @Test
-  void anOldMasterIsNotTakenForAMissingStream() {
+  void aMissingRouteIsNotTakenForAMissingStream() {
     node.answers(404, PROBLEM, NOT_FOUND + "}");
 
     ClientException failure = failureOf(STOCK);
 
-    assertThat(failure.getLocalizedMessage()).contains("needs a master of 0.13.0");
+    assertThat(failure.getLocalizedMessage()).contains("must pass POST /v1/writes");
     assertThat(failure.status()).isEqualTo(501);
     assertThat(failure.isOutcomeUnknown()).isFalse();
-  }
-
-  @Test
-  void aFinishWithAKnownKeyStillStoresThePosition() throws ClientException {
-    leasesAPage()
-        .answers(200, JSON, "{\"repeated\":true,\"results\":[{\"status\":204},{\"status\":204}]}")
-        .answers(204, JSON, "");
-
-    finishAndIgnoreFailures(Write.append("stock", AppendOptions.NONE.withKey("k"), JSON, ONE));
-
-    assertThat(node.requests().getLast().line()).isEqualTo("PUT /v1/readers/r/job");
   }
 
   @Test
@@ -83,6 +53,48 @@ class CommitTest {
 
     assertThat(bodies().getLast()).contains("fail", "the outcome of finish is unknown");
     assertThat(node.requests()).noneMatch(request -> request.line().startsWith("PUT"));
+  }
+
+  @Test
+  void threadsThatCommitToOneStreamShareAtMost256Producers() throws Exception {
+    var due = new CompletableFuture<Void>();
+    node.computes(
+        _ -> {
+          due.join();
+          return new StubNode.Response(200, JSON, "{\"results\":[{\"status\":200}]}", Map.of());
+        });
+    try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
+      List<Future<List<String>>> commits =
+          Stream.generate(() -> threads.submit(() -> client.commit(List.of(STOCK))))
+              .limit(300)
+              .toList();
+      await().forever().until(() -> commits().size() >= 256);
+      due.complete(null);
+      for (var commit : commits) {
+        commit.get();
+      }
+    }
+
+    assertThat(commits().stream().map(write -> write.object("producer").text("id")).distinct())
+        .hasSize(256);
+  }
+
+  @Test
+  void aWriteClosesOnACondition() throws ClientException {
+    node.answers(200, JSON, "{\"results\":[{\"status\":204,\"offset\":\"7\"}]}");
+
+    assertThat(client.commit(List.of(Write.closeAt("s", "7")))).containsExactly("7");
+
+    assertThat(bodies().getFirst()).contains("{\"stream\":\"s\",\"at\":\"7\",\"close\":true}");
+    assertThatThrownBy(Write.expect("s", "7")::andClose).isInstanceOf(IllegalStateException.class);
+    assertThatThrownBy(() -> Write.expect("s", "")).hasMessageContaining("the offset is empty");
+  }
+
+  private List<Json> commits() {
+    return node.requests().stream()
+        .filter(request -> request.line().equals("POST /v1/writes"))
+        .map(request -> SharedWritesTest.writesOf(request).getFirst())
+        .toList();
   }
 
   private StubNode leasesAPage() {

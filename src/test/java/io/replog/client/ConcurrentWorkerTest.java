@@ -40,7 +40,7 @@ class ConcurrentWorkerTest {
   private final CompletableFuture<Result> go = new CompletableFuture<>();
   private final CompletableFuture<Object> end = new CompletableFuture<>();
   private volatile CompletableFuture<?> positionsDue = CompletableFuture.completedFuture(null);
-  private volatile boolean knowsPages = true;
+
   private volatile Worker worker;
   private Thread runner;
 
@@ -79,16 +79,20 @@ class ConcurrentWorkerTest {
   }
 
   @Test
-  void aMasterThatRefusesManyPagesLeasesThemSingly() throws Exception {
-    knowsPages = false;
-    var run = start(3, THREE, _ -> go.join());
-
-    until(() -> begun.size() == 3);
-    go.complete(Result.DONE_AND_STOP);
+  void handlersThatBlockBeginTogetherAndKeepTheirLeases() throws Exception {
+    var run =
+        start(
+            3,
+            THREE.withClaims(Claim.Options.DEFAULT.withLease(Duration.ofMillis(90))),
+            _ -> {
+              while (!actions.containsAll(List.of("renew 0", "renew 1", "renew 2"))) {
+                Thread.onSpinWait();
+              }
+              return Result.DONE_AND_STOP;
+            });
 
     run.get();
-    assertThat(finished).hasSize(3);
-    assertThat(node.requests()).filteredOn(one -> one.line().contains("pages")).hasSize(1);
+    assertThat(finished).containsExactlyInAnyOrder("0", "1", "2");
   }
 
   @Test
@@ -251,9 +255,6 @@ class ConcurrentWorkerTest {
 
   private Response claim(String line) {
     String[] parts = line.split("&pages=", -1);
-    if (parts.length > 1 && !knowsPages) {
-      return new Response(400, "application/problem+json", "{}", Map.of());
-    }
     int most = parts.length > 1 ? Integer.parseInt(parts[1]) : 1;
     List<String> pages = new ArrayList<>();
     while (pages.size() < most && !waiting.isEmpty()) {

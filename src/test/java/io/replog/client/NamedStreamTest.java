@@ -6,9 +6,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.replog.client.NamedStream.AppendOptions;
 import java.lang.reflect.Method;
 import java.net.URI;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -26,14 +28,13 @@ class NamedStreamTest {
   private final NamedStream stream = client.stream("s");
 
   @Test
-  void anAppendWithAKeyIsRepeatedAndCreatesItsStream() throws ClientException {
-    node.answers(504, PROBLEM, "{}").answers(404, PROBLEM, "{}");
-    node.answers(201, TYPE, "", END).answers(200, TYPE, "", END).answers(204, TYPE, "", END);
+  void anAppendWithAKeyIsRepeated() throws ClientException {
+    node.answers(504, PROBLEM, "{}").answers(200, TYPE, "", END).answers(204, TYPE, "", END);
     AppendOptions options = AppendOptions.NONE.withKey("ž (1)~").withCreate(true).withAt("-1");
 
     assertThat(stream.appendWith(options, TYPE, DATA)).isEqualTo("9");
     assertThat(stream.appendWith(options, TYPE, DATA)).isEqualTo("-1");
-    assertThat(node.requests().remove(2).line()).isEqualTo("PUT /v1/stream/s");
+
     assertThat(node.requests()).map(one -> one.header("Producer-id")).containsOnly("%C5%BE%20(1)~");
     for (String bad : List.of("", "ž".repeat(34), "\ud83d")) {
       assertThatThrownBy(() -> options.withKey(bad)).hasMessageContaining("key has");
@@ -43,7 +44,7 @@ class NamedStreamTest {
   @Test
   void aCallWithFewerUrlsDoesNotLeadTheClientToAnotherCluster() throws ClientException {
     try (StubNode own = new StubNode()) {
-      own.answers(204, TYPE, "", Map.of("Stream-Next-Offset", "9", "Replog-Cluster", "own"));
+      own.answers(200, TYPE, "", Map.of("Stream-Next-Offset", "9", "Replog-Cluster", "own"));
       node.answers(503, PROBLEM, "{}");
       client.stream("s", Failover.to(own.url())).append(TYPE, DATA);
       node.answers(
@@ -60,61 +61,43 @@ class NamedStreamTest {
   }
 
   @Test
-  void aRepetitionDoesNotCreateAStreamThatTheClientHasSeen() throws ClientException {
-    AppendOptions options = AppendOptions.NONE.withKey("k").withCreate(true);
-    node.answers(201, TYPE, "", END).answers(504, PROBLEM, "{}").answers(404, PROBLEM, "{}");
-    client.stream("s").create(TYPE);
-    assertThatThrownBy(() -> stream.appendWith(options, TYPE, DATA))
-        .matches(e -> ((ClientException) e).isOutcomeUnknown());
-    assertThat(node.requests()).hasSize(3);
-
-    // now the client knows that the stream is absent
-    node.answers(504, PROBLEM, "{}").answers(404, PROBLEM, "{}");
-    node.answers(201, TYPE, "", END).answers(200, TYPE, "", END);
-    assertThat(stream.appendWith(options, TYPE, DATA)).isEqualTo("9");
-
-    // without a lost response, the append creates a stream that the client has seen
-    node.answers(404, PROBLEM, "{}").answers(201, TYPE, "", END).answers(200, TYPE, "", END);
-    assertThat(stream.appendWith(options, TYPE, DATA)).isEqualTo("9");
-  }
-
-  @Test
-  void aRepetitionDoesNotCreateAStreamThatTheSameClientHasDeletedMeanwhile() throws Exception {
-    var deleted = new CompletableFuture<Void>();
-    node.answers(201, TYPE, "", END).answersOnce(deleted, 504, PROBLEM, "{}");
-    node.answers(204, TYPE, "").answers(404, PROBLEM, "{}");
-    node.answers(201, TYPE, "", END).answers(200, TYPE, "", END);
-    stream.create(TYPE);
-    AppendOptions options = AppendOptions.NONE.withKey("k").withCreate(true);
-    var append = new FutureTask<>(() -> stream.appendWith(options, TYPE, DATA));
-    Thread.startVirtualThread(append);
-    while (deleted.getNumberOfDependents() == 0) { // until the node holds the append's response
-      Thread.sleep(10);
-    }
-    client.stream("s").delete();
-    deleted.complete(null);
-
-    assertThatThrownBy(append::get).cause().matches(e -> ((ClientException) e).isOutcomeUnknown());
-    assertThat(node.requests()).hasSize(4);
-  }
-
-  @Test
-  void anAppendWithoutAKeyIsNoProducerAndToleratesAnotherCreator() throws ClientException {
-    AppendOptions creating = AppendOptions.NONE.withCreate(true);
-    node.answers(404, PROBLEM, "{}").answers(409, PROBLEM, "{}").answers(204, TYPE, "", END);
-    assertThat(stream.appendWith(creating, TYPE, DATA)).isEqualTo("9");
-
+  void aFailedCreationHasStoredNoData() {
     node.answers(404, PROBLEM, "{}").answers(500, PROBLEM, "{}");
-    assertThatThrownBy(() -> stream.appendWith(creating, TYPE, DATA))
+    assertThatThrownBy(() -> stream.appendWith(AppendOptions.NONE.withCreate(true), TYPE, DATA))
         .matches(e -> !((ClientException) e).isOutcomeUnknown());
-    assertThat(node.requests()).hasSize(5).allMatch(one -> one.header("Producer-id").isEmpty());
+  }
+
+  @Test
+  void aRepeatedConditionalAppendReturnsTheOffsetAfterItAndNotTheStreamsEnd() throws Exception {
+    node.answers(504, PROBLEM, "{}").answers(204, TYPE, "", END);
+    node.answers(
+        200,
+        "application/json",
+        "{\"contentType\":\"a/b\",\"appends\":[{\"offset\":\"5\",\"base64\":\"AQ==\"}]}",
+        Map.of("Replog-Start-Offset", "4", "Stream-Next-Offset", "5"));
+    assertThat(stream.appendAt("4", TYPE, DATA)).isEqualTo("5");
+
+    node.answers(504, PROBLEM, "{}").answers(204, TYPE, "", END).answers(403, PROBLEM, "{}");
+    assertThat(stream.appendAt("5", TYPE, DATA)).isEqualTo("5");
+  }
+
+  @Test
+  void aTimeThatNoNodeTakesIsRefusedBeforeARequest() {
+    Duration forever = ChronoUnit.FOREVER.getDuration();
+    assertThatThrownBy(() -> stream.create(TYPE, forever, false)).hasMessageContaining("100 years");
+    assertThatThrownBy(() -> Lifetime.ofTtl(forever)).hasMessageContaining("100 years");
+    assertThatThrownBy(() -> Wait.delay(forever)).hasMessageContaining("100 years");
+    assertThatThrownBy(() -> Wait.until(Instant.MAX)).hasMessageContaining("year 10000");
+    assertThatThrownBy(() -> stream.setLifetime(Lifetime.until(Instant.MAX)))
+        .hasMessageContaining("year 10000");
+    assertThat(node.requests()).isEmpty();
   }
 
   @Test
   void anAppendFollowsItsCreationToAnotherNode() throws ClientException {
     try (StubNode other = new StubNode()) {
       node.answers(404, PROBLEM, "{}").answers(504, PROBLEM, "{}");
-      other.answers(201, TYPE, "", END).answers(204, TYPE, "", END);
+      other.answers(201, TYPE, "", END).answers(200, TYPE, "", END);
       NamedStream both = client.stream("s", Failover.to(other.url()));
       assertThat(both.appendWith(AppendOptions.NONE.withCreate(true), TYPE, DATA)).isEqualTo("9");
     }
@@ -122,7 +105,7 @@ class NamedStreamTest {
 
   @Test
   void aNewHandleOrProducerWaitsForANodeThatHasServedItsClient() throws Exception {
-    node.answers(204, TYPE, "", END);
+    node.answers(200, TYPE, "", END);
     stream.append(TYPE, DATA);
     node.close();
     var append = new FutureTask<>(() -> client.stream("s").append(TYPE, DATA));
@@ -140,7 +123,7 @@ class NamedStreamTest {
               prepared ->
                   prepared
                       .answersTo("/messages", 201, TYPE, "{\"sequence\":1}")
-                      .answers(204, TYPE, "", END))) {
+                      .answers(200, TYPE, "", END))) {
         assertThat(append.get()).isEqualTo("9");
         assertThat(message.get().lastSequence()).isOne();
         assertThat(restarted.requests()).hasSize(2);

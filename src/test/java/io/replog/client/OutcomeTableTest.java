@@ -26,11 +26,24 @@ class OutcomeTableTest {
   Stream<DynamicTest> cases() throws IOException {
     Json table = Json.read(Files.readString(Path.of("src/test/resources/client-outcomes.json")));
     return table.objects("cases").stream()
-        .filter(one -> one.bool("browser") == null && one.bool("hasEpochs") == null)
-        .map(one -> DynamicTest.dynamicTest(one.text("name"), () -> play(table, one)));
+        .filter(one -> one.bool("browser") == null)
+        .flatMap(
+            one ->
+                callsOf(one)
+                    .map(
+                        call ->
+                            DynamicTest.dynamicTest(
+                                call + ", " + one.text("name"), () -> play(table, one, call))));
   }
 
-  private static void play(Json table, Json expected) throws Exception {
+  /** A case of an append applies to a producer too, unless it needs epochs. */
+  private static Stream<String> callsOf(Json one) {
+    return one.text("call").equals("append") && !one.isTrue("hasEpochs")
+        ? Stream.of("append", "produce")
+        : Stream.of(one.text("call"));
+  }
+
+  private static void play(Json table, Json expected, String call) throws Exception {
     Long requests = expected.number("requests");
     List<String> attempts = expected.texts("attempts");
     Json answers = table.object("answers");
@@ -47,7 +60,7 @@ class OutcomeTableTest {
       NamedStream stream = client.stream("a", new Failover(patience, others));
       ClientException failure = null;
       try {
-        call(expected.text("call"), stream);
+        call(call, stream);
       } catch (ClientException e) {
         failure = e;
       }
@@ -68,7 +81,8 @@ class OutcomeTableTest {
 
   private static void call(String call, NamedStream stream) throws Exception {
     switch (call) {
-      case "append" -> {
+      case "append" -> stream.append("application/json", "1".getBytes(UTF_8));
+      case "produce" -> {
         try (var producer = stream.producer("application/json")) {
           var _ = producer.send("1".getBytes(UTF_8));
         }
@@ -87,7 +101,7 @@ class OutcomeTableTest {
     }
   }
 
-  private static String kindOf(ClientException failure) {
+  static String kindOf(ClientException failure) {
     if (failure.isOutcomeUnknown()) {
       return "unknown";
     }

@@ -35,13 +35,13 @@ class RetriesTest {
           client -> client.append(Append.of("a")),
           client -> client.importStreamEntries(Append.of("a")),
           client -> client.removeSecondary("s"),
-          client -> client.stream("s").append("a/b", new byte[1]),
-          client -> client.stream("s").appendAt("-1", "a/b", new byte[1]),
           client -> client.stream("s").delete());
 
   private static final List<ThrowingConsumer<ReplogClient>> OTHER_CALLS =
       List.of(
           ReplogClient::cluster,
+          client -> client.stream("s").append("a/b", new byte[1]),
+          client -> client.stream("s").appendAt("-1", "a/b", new byte[1]),
           client -> client.append(Append.of("a").withKey("k")),
           client -> client.trim(1),
           client -> client.hashAt(1),
@@ -118,6 +118,7 @@ class RetriesTest {
   void everyWriteReportsAnUnknownOutcome() {
     var writes = new ArrayList<>(SINGLE_WRITES);
     writes.add(client -> client.append(Append.of("a").withKey("k")));
+    writes.add(client -> client.stream("s").append("a/b", new byte[1]));
     writes.add(client -> client.trim(1));
     writes.add(client -> client.erase(false));
     writes.add(client -> client.pools().skip("r", "s", "-1"));

@@ -45,7 +45,7 @@ class SharedWritesTest {
   @AutoClose private final ReplogClient client = new ReplogClient(node.url());
 
   private final List<String> stored = new CopyOnWriteArrayList<>();
-  private final Set<String> created = ConcurrentHashMap.newKeySet();
+
   private final Set<String> refusedOnce = ConcurrentHashMap.newKeySet();
   private volatile Function<Request, Response> route = this::results;
 
@@ -73,9 +73,15 @@ class SharedWritesTest {
         .map(
             one ->
                 String.join(
-                    "|", one.line(), one.header("Producer-id"), one.header("If-match"), one.body()))
+                    "|",
+                    one.line(),
+                    one.header("Producer-id").replaceAll("[0-9a-f]{32}", "ID"),
+                    one.header("If-match"),
+                    one.body()))
         .containsExactly(
-            "POST /v1/stream/s|||1", "POST /v1/stream/s|a%20b|7|1", "PUT /v1/readers/r/s||1|2");
+            "POST /v1/stream/s|replog:ID||1",
+            "POST /v1/stream/s|a%20b|7|1",
+            "PUT /v1/readers/r/s||1|2");
   }
 
   @Test
@@ -106,7 +112,7 @@ class SharedWritesTest {
             case 1 -> assertThat(failure("closed")).isInstanceOf(StreamClosedException.class);
             case 2 ->
                 assertThat(failure("bad")).matches(e -> e.status() == 400 && !e.isOutcomeUnknown());
-            case 3 -> assertThat(failure("late").isOutcomeUnknown()).isTrue();
+            case 3 -> assertThat(failure("broken").isOutcomeUnknown()).isTrue();
             case 4 -> assertThat(append("busy" + i)).isEqualTo("end-busy" + i);
             case 5 ->
                 assertThat(
@@ -119,7 +125,7 @@ class SharedWritesTest {
 
     assertThat(stored).hasSize(3 * CALLERS / 2);
     assertThat(shared().stream().map(Request::body).collect(joining()))
-        .contains("missing", "closed", "bad", "late", "busy", "new");
+        .contains("missing", "closed", "bad", "broken", "busy", "new");
   }
 
   @Test
@@ -186,8 +192,7 @@ class SharedWritesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void afterALostOrIncompleteResponseOnlyAppendsWithAKeyAreRepeated(boolean isLost)
-      throws Exception {
+  void aLostResponseIsRepeatedAndAnIncompleteOneIsNot(boolean isLost) throws Exception {
     var first = new CompletableFuture<Request>();
     route =
         request ->
@@ -211,7 +216,7 @@ class SharedWritesTest {
     assertThat(unknown)
         .containsExactlyInAnyOrderElementsOf(
             writesOf(first.get()).stream()
-                .filter(write -> !isLost || write.text("key") == null)
+                .filter(_ -> !isLost)
                 .map(write -> write.text("stream"))
                 .toList());
     assertThat(stored).hasSize(CALLERS - unknown.size()).doesNotHaveDuplicates();
@@ -312,7 +317,9 @@ class SharedWritesTest {
 
   private Response plain(Request request) {
     String stream = request.line().substring(request.line().lastIndexOf('/') + 1);
-    int status = decide(stream, request.line().startsWith("PUT /v1/stream/"));
+    int status =
+        decide(
+            stream, !request.header("Replog-create").isEmpty(), request.line().startsWith("PUT"));
     return new Response(
         status,
         status < 300 ? JSON : PROBLEM,
@@ -324,7 +331,7 @@ class SharedWritesTest {
     List<String> results = new ArrayList<>();
     for (Json write : writesOf(request)) {
       String stream = write.text("stream");
-      int status = decide(stream, write.object("create") != null);
+      int status = decide(stream, write.object("create") != null, write.text("reader") != null);
       results.add(
           status < 300
               ? "{\"status\":%d,\"offset\":\"end-%s\"}".formatted(status, stream)
@@ -333,22 +340,18 @@ class SharedWritesTest {
     return new Response(200, JSON, "{\"results\":" + results + "}", Map.of());
   }
 
-  private int decide(String stream, boolean creates) {
-    if (creates) {
-      created.add(stream);
-      return 201;
-    }
+  private int decide(String stream, boolean creates, boolean isPosition) {
     int status =
         switch (stream.replaceAll("\\d", "")) {
           case "missing" -> 404;
           case "closed" -> 409;
           case "bad" -> 400;
-          case "late" -> 504;
-          case "busy" -> refusedOnce.add(stream) ? 503 : 204;
-          case "new" -> created.contains(stream) ? 204 : 404;
-          default -> 204;
+          case "broken" -> 500;
+          case "busy" -> refusedOnce.add(stream) ? 503 : 200;
+          case "new" -> creates ? 200 : 404;
+          default -> isPosition ? 204 : 200;
         };
-    if (status == 204) {
+    if (status < 300) {
       stored.add(stream);
     }
     return status;

@@ -378,6 +378,8 @@ class WorkerTest {
                 Wait.until(Instant.parse("2030-01-31T12:00:00Z")),
                 Wait.delay(Duration.ofMinutes(15)).orAppend(),
                 Wait.delay(Duration.ofSeconds(-1)),
+                Wait.delay(Duration.ofNanos(1)),
+                Wait.until(Instant.MIN),
                 Wait.park("no item")));
     waits.forEach(_ -> leases(200, LEASED));
     leases(200, LEASED).answers(204, JSON, "");
@@ -396,6 +398,8 @@ class WorkerTest {
             "{'action':'defer','lease':'L','until':'2030-01-31T12:00:00Z'}",
             "{'action':'defer','lease':'L','delayMs':900000,'wakeOnAppend':true}",
             "{'action':'defer','lease':'L','delayMs':0}",
+            "{'action':'defer','lease':'L','delayMs':1}",
+            "{'action':'defer','lease':'L','until':'1970-01-01T00:00:00Z'}",
             "{'action':'park','lease':'L','error':'no item'}");
     assertThat(storedPositions()).isOne();
     assertThatThrownBy(Wait.park("")::orAppend).isInstanceOf(IllegalStateException.class);
@@ -403,7 +407,7 @@ class WorkerTest {
 
   @Test
   void aRefusedWaitIsAFailureWithThatCause() throws ClientException {
-    leases(200, LEASED).answersTo(LEASES, 422, PROBLEM, "{\"detail\":\"s runs 0.12.0\"}");
+    leases(200, LEASED).answersTo(LEASES, 422, PROBLEM, "{\"detail\":\"no room\"}");
     leases(200, LEASED).answers(204, JSON, "");
 
     worker(
@@ -416,7 +420,7 @@ class WorkerTest {
             })
         .run();
 
-    String cause = "the job was not parked: s runs 0.12.0; its error: no item";
+    String cause = "the job was not parked: no room; its error: no item";
     assertThat(warnings).contains(cause);
     assertThat(leaseRequests().getLast()).contains("\"fail\"", cause);
   }
@@ -457,17 +461,38 @@ class WorkerTest {
   }
 
   @Test
-  void eachClaimNamesTheLimitOfAttemptsAgainAfterAnOldMasterHasRefusedIt() throws ClientException {
-    node.answers(400, PROBLEM, "{}").answers(204, JSON, "");
+  void aClaimNamesTheLimitOfAttemptsAndAsksForOneAppend() throws ClientException {
     leases(200, LEASED).answers(204, JSON, "");
 
     worker(Worker.Options.DEFAULT.withMaxAttempts(8), _ -> Result.DONE_AND_STOP).run();
 
-    assertThat(node.requests().subList(0, 3))
-        .map(one -> one.line().contains("maxAttempts=8"))
-        .containsExactly(true, false, true);
+    assertThat(node.requests().getFirst().line()).contains("&limit=1&", "&maxAttempts=8");
     assertThatThrownBy(() -> Worker.Options.DEFAULT.withMaxAttempts(-1))
         .isInstanceOf(IllegalArgumentException.class);
+  }
+
+  @Test
+  void anErrorFailsOnlyItsJobUnlessTheMemoryIsExhausted() {
+    var errors =
+        new ArrayList<Error>(
+            List.of(
+                new StackOverflowError(),
+                new AssertionError(),
+                new NoClassDefFoundError(),
+                new OutOfMemoryError()));
+    errors.forEach(_ -> leases(200, LEASED));
+    Worker worker =
+        worker(
+            Worker.Options.DEFAULT,
+            _ -> {
+              throw errors.removeFirst();
+            });
+
+    assertThatThrownBy(worker::run).isInstanceOf(OutOfMemoryError.class);
+
+    assertThat(leaseRequests()).hasSize(4).allMatch(body -> body.contains("\"fail\""));
+    assertThat(leaseRequests().getFirst()).contains("StackOverflowError");
+    assertThat(warnings).hasSize(3);
   }
 
   private Worker worker(Worker.Options options, Function<Claim, Result> work) {

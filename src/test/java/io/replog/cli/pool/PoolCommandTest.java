@@ -86,18 +86,6 @@ class PoolCommandTest {
   }
 
   @Test
-  void aRetryAtAnOldMasterSaysThatItHasMissedTheStreamsBeyondTheView() {
-    hasPools(FAILING)
-        .answersTo("/v1/streams", 200, JSON, streams("o/7", "o/8"))
-        .answers(400, PROBLEM, "{\"detail\":\"unknown parameter \\\"state\\\"\"}")
-        .answers(200, JSON, FAILING.replace("\"failing\":1", "\"failing\":2"))
-        .answers(204, JSON, "");
-
-    assertThat(replog(1, "pool retry o/ --reader r")).contains("in 1 stream.", "master of 0.12.0");
-    assertThat(node.requests().getLast().body()).contains("retry").doesNotContain("onlyFailed");
-  }
-
-  @Test
   void aRetryGoesOnAfterAStreamThatHasMovedOrRefuses() {
     String parked = FAILING.replace("\"state\":\"failing\"", "\"state\":\"parked\"");
     hasPools(FAILING)

@@ -16,6 +16,10 @@ public final class BadAnswerException extends ClientException {
     this.status = original.status;
   }
 
+  int responseStatus() {
+    return status;
+  }
+
   /** Returns whether the status says that the request was not executed. */
   boolean isRefusal() {
     return status >= 300;

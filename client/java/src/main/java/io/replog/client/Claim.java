@@ -18,22 +18,25 @@ public record Claim(String stream, String from, StreamPage page, long attempt, l
    * Commits writes together with the position after this page, so that they happen exactly once.
    * Call it in the handler, on its thread. After a refusal, the handler may call it again.
    *
+   * @return an offset for each write, as from {@link ReplogClient#commit(List)}. If a response is
+   *     lost and the job is then done, these are each write's {@code at}, or else {@link
+   *     NamedStream#BEGINNING}: the commit may also be another worker's
+   * @throws IllegalStateException if the job is finished already
    * @throws CommitRefusedException also if another worker has finished the page. Let that one pass,
    *     and the worker reports it to {@link Handler#onConflict}
    */
-  public void finish(List<Write> writes) throws ClientException {
-    Finish.commit(this, writes);
+  public List<String> finish(List<Write> writes) throws ClientException {
+    return Finish.commit(this, writes);
   }
 
   /**
    * The settings of a worker.
    *
    * @param lease how long the page of a dead worker waits, from 1 s to 1 h. A worker renews it
-   * @param limit the most appends in a page, from 1 to 4000
+   * @param limit the most appends in a page, from 1 to 4000. By default 1
    */
   public record Options(Duration lease, int limit, Failover failover) {
-    public static final Options DEFAULT =
-        new Options(Duration.ofSeconds(30), 100, Failover.DEFAULT);
+    public static final Options DEFAULT = new Options(Duration.ofSeconds(30), 1, Failover.DEFAULT);
 
     public Options withLease(Duration other) {
       return new Options(other, limit, failover);
@@ -64,8 +67,12 @@ public record Claim(String stream, String from, StreamPage page, long attempt, l
    */
   public interface Handler extends OutageListener {
     /**
-     * Handles a page, which is not empty. An exception is a failure of the page, and also ends
-     * {@link ReplogClient#work}. An interrupt tells the handler to stop.
+     * Handles a page, which is not empty. Whatever it throws is a failure of the page, and also
+     * ends {@link ReplogClient#work}. An {@link OutOfMemoryError} ends every worker. An interrupt
+     * tells the handler to stop.
+     *
+     * <p>A thread handles many pages, so keep a page's context, such as its tenant, in a {@link
+     * ScopedValue}. A {@link ThreadLocal} outlasts the page, as in any thread pool.
      *
      * @throws Wait to defer or park the job, which ends no work
      */

@@ -6,34 +6,29 @@ import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /** The requests by which one {@link Worker} claims pages. For one thread. */
 final class Claims {
   /** Below the timeouts of common proxies. */
   private static final Duration WAIT = Duration.ofSeconds(10);
 
-  /** How long claims ask for one page after a master of 0.12.0 has refused {@code pages}. */
-  private static final Duration AFTER_REFUSAL = Duration.ofMinutes(1);
-
   private static final int MAX_PAGES = 256;
 
   private final Retries retries;
   private final String path;
-  private final int maxAttempts;
-  private @Nullable Moment refused;
 
   Claims(Retries retries, String reader, String prefix, Claim.Options options, int maxAttempts) {
-    this.maxAttempts = maxAttempts;
+
     this.retries = retries;
     this.path =
         "/v1/claims/%s?prefix=%s&lease=%s&limit=%s&wait=%s"
-            .formatted(
-                NamedStream.encode(reader),
-                NamedStream.encode(prefix),
-                options.lease().toMillis(),
-                options.limit(),
-                WAIT.toMillis());
+                .formatted(
+                    NamedStream.encode(reader),
+                    NamedStream.encode(prefix),
+                    options.lease().toMillis(),
+                    options.limit(),
+                    WAIT.toMillis())
+            + (maxAttempts == 0 ? "" : "&maxAttempts=" + maxAttempts);
   }
 
   /** Returns at most so many pages, and none if no work has arrived in time. */
@@ -42,25 +37,10 @@ final class Claims {
     return retries.send(Retries.Kind.POLL, node -> claimAt(node, Math.min(pages, MAX_PAGES)));
   }
 
-  /** Each claim names its limit of attempts anew, so that an upgraded master gets it at once. */
   private List<JsonPage> claimAt(Transport node, int pages) throws ClientException {
-    if (maxAttempts > 0 || (pages > 1 && (refused == null || refused.isOlderThan(AFTER_REFUSAL)))) {
-      try {
-        return post(node, maxAttempts == 0 ? path : path + "&maxAttempts=" + maxAttempts, pages);
-      } catch (ProblemException e) {
-        if (e.status() != 400) {
-          throw e;
-        }
-        refused = Moment.now(); // if the cause is another one, the plain claim reports it
-      }
-    }
-    return post(node, path, 1);
-  }
-
-  private List<JsonPage> post(Transport node, String target, int pages) throws ClientException {
     HttpResponse<InputStream> response =
         node.send(
-            node.request(pages == 1 ? target : target + "&pages=" + pages, "application/json")
+            node.request(pages == 1 ? path : path + "&pages=" + pages, "application/json")
                 .POST(HttpRequest.BodyPublishers.noBody()),
             NamedStream.TIMEOUT);
     if (response.statusCode() != 200 && response.statusCode() != 204) {

@@ -1,74 +1,97 @@
 package io.replog.client;
 
+import static java.util.Objects.requireNonNull;
+
 import io.replog.client.Retries.Kind;
 import java.io.InputStream;
 import java.net.http.HttpResponse;
-import java.util.Comparator;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
-import java.util.UUID;
-import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
-/** The attempts of one commit. A key on one of its appends makes it safe to repeat. */
+/**
+ * The attempts of one commit. A key or a producer on one of its appends makes it safe to repeat.
+ */
 final class Commit {
   private static final Problem NO_ROUTE =
       new Problem(
-          501,
-          "",
-          "The cluster takes no commits",
-          "POST /v1/writes needs a master of 0.13.0, and a proxy that passes it",
-          Map.of());
+          501, "", "The cluster takes no commits", "a proxy must pass POST /v1/writes", Map.of());
 
-  private final Retries retries;
+  /** A node of 0.13.0 refuses the id of a call with this text. */
+  private static final String UNKNOWN_CALL = "unknown member \"call\"";
+
   private final List<Write> writes;
+  private final WriteCall call;
 
-  /** The index of the append that has the key, or -1. */
-  private final int keyed;
+  /** The index of the append that has the key or the producer, or -1. */
+  private final int numbered;
 
-  private final String randomProducer;
-  private final Retries.Call call;
-  private volatile boolean isRepeated;
+  private boolean namesCall;
 
-  /**
-   * @param isGuarded whether a position with {@code from} lets each repetition fail
-   */
-  Commit(Retries retries, List<Write> writes, boolean isGuarded) {
+  private record Result(List<String> offsets, boolean isRepeated) {}
+
+  private Commit(Retries retries, List<Write> writes, @Nullable String key, boolean isFinish) {
     if (writes.isEmpty()) {
       throw new IllegalArgumentException("a commit needs at least one write");
     }
-    this.retries = retries;
     this.writes = List.copyOf(writes);
-    this.keyed =
-        IntStream.range(0, writes.size())
-            .boxed()
-            .filter(i -> writes.get(i).key() != null || (writes.get(i).isAppend() && !isGuarded))
-            .min(
-                Comparator.comparing((Integer i) -> writes.get(i).key() == null)
-                    .thenComparing(i -> writes.get(i).creates()))
-            .orElse(-1);
-    this.randomProducer = StreamBatches.newProducerId(first(), UUID.randomUUID().toString());
-    this.call = retries.call(keyed < 0 ? Kind.REPEATABLE_WRITE : Kind.KEYED_WRITE);
+    this.numbered = isFinish ? -1 : indexOfProducer(this.writes, key != null);
+    if (key != null && numbered < 0) {
+      throw new IllegalArgumentException("a commit with a key needs an append, to keep the key");
+    }
+    this.namesCall = !isFinish;
+    var stream = new NamedStream(retries, this.writes.get(Math.max(0, numbered)).stream());
+    boolean isRemembered = numbered >= 0 || (namesCall && writes.stream().anyMatch(Write::creates));
+    this.call =
+        new WriteCall(
+            retries, stream, key, isRemembered ? Kind.KEYED_WRITE : Kind.REPEATABLE_WRITE);
   }
 
-  List<String> run() throws ClientException {
-    return call.send(
-        node -> retries.watch(node, false).ofStream(first().path()).send(this::attempt));
+  /** Returns an offset for each write. */
+  static List<String> run(Retries retries, List<Write> writes, @Nullable String key)
+      throws ClientException {
+    return new Commit(retries, writes, key, false).run();
   }
 
-  /** Returns whether the master has known the key, and so has stored nothing this time. */
-  boolean isRepeated() {
-    return isRepeated;
+  /** Like {@link #run}, for writes with a job's position, which refuses each repetition. */
+  static List<String> finish(Retries retries, List<Write> writes) throws ClientException {
+    return new Commit(retries, writes, null, true).run();
   }
 
-  private NamedStream first() {
-    return new NamedStream(retries, writes.getFirst().stream());
+  /** A key goes to the first append. A producer prefers a stream that exists, and so knows it. */
+  private static int indexOfProducer(List<Write> writes, boolean hasKey) {
+    int first = -1;
+    for (int i = 0; i < writes.size(); i++) {
+      if (writes.get(i).isAppend()) {
+        if (hasKey || !writes.get(i).creates()) {
+          return i;
+        }
+        first = first < 0 ? i : first;
+      }
+    }
+    return first;
   }
 
-  private List<String> attempt(Transport node) throws ClientException {
+  private List<String> run() throws ClientException {
+    return numbered < 0
+        ? call.send(this::attempt).offsets
+        : call.sendNumbered(this::attempt, this::refusalOfProducer, Result::isRepeated).offsets;
+  }
+
+  private @Nullable Problem refusalOfProducer(ProblemException e) {
+    return e instanceof CommitRefusedException refused ? refused.failures().get(numbered) : null;
+  }
+
+  private Result attempt(Transport node) throws ClientException {
     HttpResponse<InputStream> response =
         node.send(ReplogClient.request(node, "POST", "/v1/writes", body()), NamedStream.TIMEOUT);
     if (response.statusCode() != 200) {
       ClientException error = node.errorFrom(response);
+      if (namesCall && error.status() == 400 && ("" + error).contains(UNKNOWN_CALL)) {
+        namesCall = false;
+        return attempt(node);
+      }
       if (response.statusCode() == 404 && !(error instanceof CommitRefusedException)) {
         error = new ProblemException(NO_ROUTE);
         error.setFinal(call.isInDoubt());
@@ -77,11 +100,14 @@ final class Commit {
     }
     Json answer = node.parse(response, node.body(response), (json, _) -> json);
     List<Json> results = answer.objects("results");
-    isRepeated = answer.isTrue("repeated");
     if (results.size() != writes.size()) {
       throw SharedWrites.badResult(node);
     }
-    return results.stream().map(result -> result.text("offset", "")).toList();
+    List<String> offsets = new ArrayList<>();
+    for (int i = 0; i < writes.size(); i++) {
+      offsets.add(results.get(i).text("offset", writes.get(i).safeOffset()));
+    }
+    return new Result(List.copyOf(offsets), answer.isTrue("repeated"));
   }
 
   private String body() {
@@ -90,12 +116,18 @@ final class Commit {
           out.writeBooleanProperty("atomic", true);
           out.writeArrayPropertyStart("writes");
           for (int i = 0; i < writes.size(); i++) {
-            // a lost attempt may have stored the key in a stream that somebody has deleted since
-            boolean creates = writes.get(i).creates() && !(i == keyed && call.isInDoubt());
-            writes.get(i).json(creates).write(out.writeStartObject());
-            if (i == keyed && writes.get(i).key() == null) {
-              out.writeObjectPropertyStart("producer").writeStringProperty("id", randomProducer);
-              out.writeNumberProperty("epoch", 0).writeNumberProperty("seq", 0).writeEndObject();
+            Write write = writes.get(i);
+            write.writeMembers(out.writeStartObject());
+            if (i == numbered) {
+              requireNonNull(call.numbers()).write(out);
+            }
+            // without the call's id, a new stream would take the commit a second time
+            if (write.creates() && (namesCall || i != numbered || !call.isInDoubt())) {
+              write.writeCreation(out.writeObjectPropertyStart("create"));
+              if (namesCall) {
+                call.writeIdentity(out);
+              }
+              out.writeEndObject();
             }
             out.writeEndObject();
           }

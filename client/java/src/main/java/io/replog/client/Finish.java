@@ -14,7 +14,7 @@ final class Finish {
   private final Claim claim;
   private volatile boolean isSentOrDone;
   private boolean isInDoubt;
-  private boolean needsPosition;
+
   private @Nullable CommitRefusedException conflict;
 
   Finish(Retries retries, String reader, Claim claim) {
@@ -23,11 +23,11 @@ final class Finish {
     this.claim = claim;
   }
 
-  static void commit(Claim claim, List<Write> effects) throws ClientException {
+  static List<String> commit(Claim claim, List<Write> effects) throws ClientException {
     if (!OF_HANDLER.isBound() || !OF_HANDLER.get().claim.equals(claim)) {
       throw new IllegalStateException("only its handler's thread can finish a job");
     }
-    OF_HANDLER.get().commit(effects);
+    return OF_HANDLER.get().commit(effects);
   }
 
   /** Returns whether the end of the lease is, or may be, the handler's own doing. */
@@ -40,36 +40,33 @@ final class Finish {
     return isInDoubt && !isSentOrDone;
   }
 
-  /** Returns whether an earlier commit has had the handler's key, and so no position is stored. */
-  boolean needsPosition() {
-    return needsPosition;
-  }
-
   /** Returns the error which says that the job was no longer this worker's, or null. */
   @Nullable CommitRefusedException conflict() {
     return conflict;
   }
 
-  private void commit(List<Write> effects) throws ClientException {
+  private List<String> commit(List<Write> effects) throws ClientException {
     if (isSentOrDone) {
       throw new IllegalStateException("the job is finished already");
     }
-    List<Write> writes = new ArrayList<>(effects);
+    List<Write> writes = new ArrayList<>(List.copyOf(effects));
     writes.add(Write.position(claim.stream(), reader, claim.from(), claim.page().nextOffset()));
-    Commit commit = new Commit(retries, writes, true);
     isSentOrDone = true;
     try {
-      var _ = commit.run();
-      needsPosition = commit.isRepeated();
+      return Commit.finish(retries, writes).subList(0, effects.size());
     } catch (ClientException e) {
-      // after a lost response, this worker or its successor has finished the job
       isInDoubt |= e.isOutcomeUnknown();
-      if (!(isInDoubt
-          && hasLostPosition(e.isOutcomeUnknown() ? e.getCause() : e, effects.size()))) {
-        isSentOrDone = false;
-        conflict = hasLostPosition(e, effects.size()) ? (CommitRefusedException) e : null;
-        throw e;
+      if (isInDoubt && hasLostPosition(e.isOutcomeUnknown() ? e.getCause() : e, effects.size())) {
+        // after a lost response, this worker or its successor has finished the job
+        return effects.stream().map(Write::safeOffset).toList();
       }
+      isSentOrDone = false;
+      conflict = hasLostPosition(e, effects.size()) ? (CommitRefusedException) e : null;
+      throw e;
+    } catch (RuntimeException | Error e) {
+      isInDoubt = true; // a position would end the job without its writes
+      isSentOrDone = false;
+      throw e;
     }
   }
 

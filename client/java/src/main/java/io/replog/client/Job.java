@@ -117,17 +117,23 @@ final class Job {
         return Result.FAILED;
       }
       // a handler that was told to stop may do so by throwing
-      if (thread.stopReason() == null || e instanceof Error) {
-        boolean endsWork = !options.goesOn() || e instanceof Error;
+      if (thread.stopReason() == null || e instanceof OutOfMemoryError) {
+        boolean endsWork = !options.goesOn() || e instanceof OutOfMemoryError;
         listener.onHandlerEnd(endsWork);
-        fail(lease, textOf(e));
+        if (!finish.isSentOrDone()) {
+          fail(lease, textOf(e));
+        }
         if (e instanceof InterruptedException || e.getCause() instanceof InterruptedException) {
           Thread.currentThread().interrupt(); // the handler has consumed it; it ends the next claim
         }
         if (endsWork) {
           throw e;
         }
-        handler.onWarning(claim.stream(), "attempt " + claim.attempt() + " has failed", e);
+        String warning =
+            finish.isSentOrDone()
+                ? "the job is done, but its handler has then failed"
+                : "attempt " + claim.attempt() + " has failed";
+        handler.onWarning(claim.stream(), warning, e);
         return Result.FAILED;
       }
     }
@@ -135,9 +141,7 @@ final class Job {
       fail(lease, "the outcome of finish is unknown");
       return result;
     } else if (finish.isSentOrDone()) {
-      if (finish.needsPosition()) {
-        store(claim, lease, true);
-      }
+
       return result;
     }
     Stop stop = thread.stopReason();
@@ -172,6 +176,11 @@ final class Job {
       }
       return requireNonNull(
           ScopedValue.where(Finish.OF_HANDLER, finish).call(() -> handler.handle(claim)));
+    } catch (Wait wait) {
+      if (finish.isSentOrDone()) {
+        throw new IllegalStateException("a Wait cannot follow finish", wait);
+      }
+      throw wait;
     } finally {
       thread.beginReport();
       tasks.forEach(task -> task.cancel(true));
@@ -201,22 +210,13 @@ final class Job {
   }
 
   private void store(Claim claim, Lease lease) throws ClientException {
-    store(claim, lease, false);
-  }
-
-  /**
-   * @param mayBeStored whether an attempt of this handler's commit may have moved the reader
-   */
-  private void store(Claim claim, Lease lease, boolean mayBeStored) throws ClientException {
     try {
       new NamedStream(retries, claim.stream())
           .move(reader, claim.from(), claim.page().nextOffset());
     } catch (ClientException e) {
       String text = "the position was not stored: " + textOf(e);
       if (e instanceof ProblemException refused && NamedStream.isConflict(refused)) {
-        if (!mayBeStored) {
-          handler.onConflict(claim, refused);
-        }
+        handler.onConflict(claim, refused);
       } else if (thread.isCutShort()) {
         handler.onWarning(claim.stream(), text, null);
       } else if (options.goesOn() && concernsOneRequest(e)) {
@@ -265,7 +265,7 @@ final class Job {
     LongFunction<Duration> pause = options.pause();
     if (pause != null) {
       try {
-        return requireNonNull(pause.apply(lease.attempt()));
+        return Times.check(pause.apply(lease.attempt()), "a pause");
       } catch (RuntimeException e) {
         handler.onWarning(lease.stream(), "the function for the pause has failed", e);
       }

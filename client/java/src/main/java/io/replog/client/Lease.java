@@ -2,7 +2,6 @@ package io.replog.client;
 
 import static java.util.Objects.requireNonNull;
 import static java.util.Objects.requireNonNullElse;
-import static java.util.concurrent.TimeUnit.MILLISECONDS;
 
 import io.replog.client.Retries.Kind;
 import io.replog.json.JsonValues;
@@ -18,9 +17,6 @@ final class Lease {
 
   /** The master keeps no more. */
   private static final int MAX_ERROR_CHARS = 1024;
-
-  /** A master of 0.12.0 refuses a longer pause. */
-  private static final Duration SAFE_PAUSE = Duration.ofHours(1);
 
   private final Retries retries;
   private final String reader;
@@ -66,22 +62,15 @@ final class Lease {
    * @param pause null for the master's growing pauses
    */
   void fail(String error, @Nullable Duration pause) throws ClientException {
-    try {
-      send(
-          retries.call(Kind.READ, PATIENCE_TO_END),
-          "fail",
-          out -> {
-            out.writeStringProperty("error", shortened(error));
-            if (pause != null) {
-              out.writeNumberProperty("pauseMs", millisOf(pause));
-            }
-          });
-    } catch (ProblemException e) {
-      if (e.status() != 400 || pause == null || pause.compareTo(SAFE_PAUSE) <= 0) {
-        throw e;
-      }
-      fail(error, SAFE_PAUSE);
-    }
+    send(
+        retries.call(Kind.READ, PATIENCE_TO_END),
+        "fail",
+        out -> {
+          out.writeStringProperty("error", shortened(error));
+          if (pause != null) {
+            out.writeNumberProperty("pauseMs", millisOf(pause));
+          }
+        });
   }
 
   /**
@@ -96,7 +85,7 @@ final class Lease {
         wait.isParking() ? "park" : "defer",
         out -> {
           if (time != null) {
-            out.writeStringProperty("until", time.toString());
+            out.writeStringProperty("until", Times.format(time));
           } else if (delay != null) {
             out.writeNumberProperty("delayMs", millisOf(delay));
           } else {
@@ -112,8 +101,9 @@ final class Lease {
     return error.substring(0, Math.min(error.length(), MAX_ERROR_CHARS));
   }
 
+  /** Rounds up, so that no job comes early. */
   private static long millisOf(Duration time) {
-    return Math.max(0, MILLISECONDS.convert(time));
+    return time.isNegative() ? 0 : time.plusNanos(999_999).toMillis();
   }
 
   /** Returns false for 409. The master counts a repetition once, so it is repeated like a read. */

@@ -23,7 +23,10 @@ public record Lifetime(@Nullable Duration ttl, @Nullable Instant expiresAt) {
     if (ttl != null && ttl.isNegative()) {
       throw new IllegalArgumentException("the TTL " + ttl + " is negative");
     }
-    ttl = ttl == null ? null : ttl.plusNanos(999_999_999).truncatedTo(ChronoUnit.SECONDS);
+    ttl =
+        ttl == null
+            ? null
+            : Times.check(ttl, "a TTL").plusNanos(999_999_999).truncatedTo(ChronoUnit.SECONDS);
     expiresAt = expiresAt == null ? null : expiresAt.truncatedTo(ChronoUnit.MILLIS);
   }
 

@@ -3,7 +3,6 @@ package io.replog.client;
 import io.replog.client.Retries.Kind;
 import java.io.InputStream;
 import java.net.http.HttpResponse;
-import java.util.Objects;
 
 /**
  * One call of {@link NamedStream#setLifetime}. A repeated request could undo somebody's later
@@ -31,7 +30,9 @@ record LifetimeChange(NamedStream stream, Lifetime wanted, String at) {
             "Stream-TTL",
             NamedStream.seconds(wanted.ttl()),
             "Stream-Expires-At",
-            Objects.toString(wanted.expiresAt(), ""),
+            wanted.expiresAt() == null
+                ? ""
+                : Times.format(Times.check(wanted.expiresAt(), "an expiry")),
             "If-Match",
             at);
     if (head.statusCode() == 204) {

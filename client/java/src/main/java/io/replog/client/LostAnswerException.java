@@ -34,6 +34,13 @@ public final class LostAnswerException extends ClientException {
     return failure;
   }
 
+  /** Returns the failure of an append that the stream has had, although no response was lost. */
+  static LostAnswerException ofUnexpectedDuplicate() {
+    return unknown(
+        "the stream has had this append's number before. Either a proxy has sent the request"
+            + " twice, or a copy of this process from the same snapshot has used the number");
+  }
+
   boolean isFromProxy() {
     return isFromProxy;
   }

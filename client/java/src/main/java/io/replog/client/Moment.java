@@ -11,9 +11,14 @@ record Moment(long nanos, long wallMillis) {
     return new Moment(System.nanoTime(), System.currentTimeMillis());
   }
 
+  /** Returns the higher of both clocks' ages. */
+  Duration age() {
+    Duration monotonic = Duration.ofNanos(System.nanoTime() - nanos);
+    Duration wall = Duration.ofMillis(System.currentTimeMillis() - wallMillis);
+    return monotonic.compareTo(wall) >= 0 ? monotonic : wall;
+  }
+
   boolean isOlderThan(Duration age) {
-    Moment now = now();
-    return Duration.ofNanos(now.nanos - nanos).compareTo(age) >= 0
-        || Duration.ofMillis(now.wallMillis - wallMillis).compareTo(age) >= 0;
+    return age().compareTo(age) >= 0;
   }
 }

@@ -3,7 +3,6 @@ package io.replog.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.client.Retries.Kind;
-import io.replog.json.JsonValues;
 import io.replog.text.ProducerIds;
 import java.io.InputStream;
 import java.net.URLEncoder;
@@ -12,7 +11,6 @@ import java.net.http.HttpResponse;
 import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -21,6 +19,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import tools.jackson.core.JsonGenerator;
 
 /**
  * One stream of a cluster. Its calls go on over a takeover, as their {@link Failover} says. They
@@ -46,7 +45,7 @@ public final class NamedStream {
   static final int MAX_PAGE_BYTES = 16 << 20;
 
   private final Retries retries;
-  private final SeenStreams seen;
+
   private final String plainName;
   private final String name;
   private final String path;
@@ -82,38 +81,86 @@ public final class NamedStream {
   }
 
   /**
-   * The options of {@link #appendWith}.
+   * The settings of a stream that an append or a commit creates.
    *
-   * <p>A stream that the append creates has no TTL and no caps.
+   * @param ttl the stream is deleted when nobody has used it for this long; null for never. Above
+   *     0, and rounded up to seconds
+   */
+  public record Settings(@Nullable Duration ttl, Caps caps) {
+    public static final Settings NONE = new Settings(null, Caps.NONE);
+
+    public Settings {
+      checkTtl(ttl);
+      Objects.requireNonNull(caps, "caps");
+    }
+
+    public Settings withTtl(@Nullable Duration other) {
+      return new Settings(other, caps);
+    }
+
+    public Settings withCaps(Caps other) {
+      return new Settings(ttl, other);
+    }
+
+    /** Writes the members of {@code create}. */
+    void write(JsonGenerator out) {
+      writeNumber(out, "ttl", seconds(ttl));
+      writeNumber(out, "maxAppends", Objects.toString(caps.appends(), ""));
+      writeNumber(out, "maxBytes", Objects.toString(caps.bytes(), ""));
+      writeNumber(out, "maxAge", seconds(caps.age()));
+    }
+
+    private static void writeNumber(JsonGenerator out, String member, String number) {
+      if (!number.isEmpty()) {
+        out.writeName(member).writeNumber(number);
+      }
+    }
+  }
+
+  /**
+   * The options of {@link #appendWith}.
    *
    * @param key the stream stores nothing if it has had this key, also from Python or TypeScript. It
    *     remembers its latest 1000 keys and producers. At most 200 bytes in percent-encoding
-   * @param create whether the append creates the stream if it does not exist
+   * @param create whether the append creates the stream if it does not exist. A refused append
+   *     creates nothing
    * @param at the offset at which the stream must end
+   * @param settings those of a stream that the append creates. An existing one may have others
    */
-  public record AppendOptions(@Nullable String key, boolean create, @Nullable String at) {
+  public record AppendOptions(
+      @Nullable String key, boolean create, @Nullable String at, Settings settings) {
     public static final AppendOptions NONE = new AppendOptions(null, false, null);
 
     public AppendOptions {
-      if (key != null && (key.isEmpty() || producerOf(key).length() > MAX_PRODUCER_ID_BYTES)) {
-        throw new IllegalArgumentException(
-            "a key has 1 to 200 bytes in percent-encoding; use the hash of a longer one");
+      if (key != null) {
+        var _ = producerOf(key);
       }
       if (at != null) {
         checkOffset(at);
       }
+      Objects.requireNonNull(settings, "settings");
+    }
+
+    /** Creates options with which a new stream has no TTL and no caps. */
+    public AppendOptions(@Nullable String key, boolean create, @Nullable String at) {
+      this(key, create, at, Settings.NONE);
     }
 
     public AppendOptions withKey(String other) {
-      return new AppendOptions(Objects.requireNonNull(other, "key"), create, at);
+      return new AppendOptions(Objects.requireNonNull(other, "key"), create, at, settings);
     }
 
     public AppendOptions withCreate(boolean other) {
-      return new AppendOptions(key, other, at);
+      return new AppendOptions(key, other, at, settings);
+    }
+
+    /** Returns options that create an absent stream with these settings. */
+    public AppendOptions withCreate(Settings other) {
+      return new AppendOptions(key, true, at, other);
     }
 
     public AppendOptions withAt(String offset) {
-      return new AppendOptions(key, create, Objects.requireNonNull(offset, "offset"));
+      return new AppendOptions(key, create, Objects.requireNonNull(offset, "offset"), settings);
     }
   }
 
@@ -121,7 +168,12 @@ public final class NamedStream {
   private record Answer(StreamPage page, String cursor, String receipt) {}
 
   /** The response to a successful write, which is the same for a plain and a shared request. */
-  private record Written(int status, String offset) {}
+  record Written(int status, String offset) {
+    /** Returns whether the stream has had the numbers of a producer's append. */
+    boolean isDuplicate() {
+      return status == 204;
+    }
+  }
 
   /**
    * A producer's stored append.
@@ -133,7 +185,7 @@ public final class NamedStream {
 
   NamedStream(Retries retries, String name) {
     this.retries = retries;
-    this.seen = retries.client().seenStreams();
+
     this.plainName = name;
     this.name = encodeName(name);
     this.path = "/v1/stream/" + this.name;
@@ -147,7 +199,7 @@ public final class NamedStream {
   /**
    * Like {@link #create(String)}.
    *
-   * @param ttl the stream is deleted when nobody has used it for this long; null for never
+   * @param ttl the stream is deleted when nobody has used it for this long, above 0; null for never
    * @param agesWithLog whether retention may remove the oldest appends of the stream
    */
   public void create(String contentType, @Nullable Duration ttl, boolean agesWithLog)
@@ -167,6 +219,14 @@ public final class NamedStream {
   /** Combines {@link #create(String, Duration, boolean)} and {@link #create(String, Caps)}. */
   public void create(String contentType, @Nullable Duration ttl, boolean agesWithLog, Caps caps)
       throws ClientException {
+    if (!put(contentType, new Settings(ttl, caps), agesWithLog)) {
+      throw withoutCaps();
+    }
+  }
+
+  /** Creates the stream, and returns whether it has got its caps. */
+  boolean put(String contentType, Settings settings, boolean agesWithLog) throws ClientException {
+    Caps caps = settings.caps();
     Map<String, String> echoed =
         Map.of(
             "Replog-Max-Appends",
@@ -181,29 +241,25 @@ public final class NamedStream {
                 TYPE,
                 contentType,
                 "Stream-TTL",
-                seconds(ttl),
+                seconds(settings.ttl()),
                 "Replog-Retention",
                 agesWithLog ? "log" : ""));
     echoed.forEach((header, value) -> headers.addAll(List.of(header, value)));
-    boolean hasCaps =
-        retries.send(
-            Kind.REPEATABLE_WRITE,
-            node -> {
-              HttpResponse<InputStream> head =
-                  request(node, "PUT", path, NO_BODY, headers.toArray(String[]::new));
-              answer(node, head);
-              return echoed.entrySet().stream()
-                  .allMatch(cap -> header(head, cap.getKey()).equals(cap.getValue()));
-            });
-    if (!hasCaps) {
-      throw new ProblemException(
-          new Problem(
-              409,
-              "conflict",
-              "The stream exists without its caps",
-              "a proxy has removed their headers; delete the stream",
-              Map.of()));
-    }
+    return retries.send(
+        Kind.REPEATABLE_WRITE,
+        node -> {
+          HttpResponse<InputStream> head =
+              request(node, "PUT", path, NO_BODY, headers.toArray(String[]::new));
+          answer(node, head);
+          return echoed.entrySet().stream()
+              .allMatch(cap -> header(head, cap.getKey()).equals(cap.getValue()));
+        });
+  }
+
+  static ProblemException withoutCaps() {
+    String why = "a proxy has removed their headers; delete the stream";
+    return new ProblemException(
+        new Problem(409, "conflict", "The stream exists without its caps", why, Map.of()));
   }
 
   /** Like {@link #fork(String, String, Duration)}, with all data and this stream's lifetime. */
@@ -216,11 +272,12 @@ public final class NamedStream {
    * has this stream's type and caps.
    *
    * @param at the offset after the last append that the fork takes, or {@link #NOW}
-   * @param ttl null for this stream's lifetime
+   * @param ttl above 0, or null for this stream's lifetime
    * @throws ProblemException with status 409 if the name is taken, or the appends there are gone
    */
   public NamedStream fork(String forkName, String at, @Nullable Duration ttl)
       throws ClientException {
+    checkTtl(ttl);
     NamedStream fork = new NamedStream(retries, forkName);
     String offset = checkOffset(at).equals(NOW) ? "" : at;
     String[] headers = {
@@ -281,9 +338,9 @@ public final class NamedStream {
   }
 
   /**
-   * Appends a body as it is, and returns the offset after it.
+   * Appends a body as it is, once, and returns an offset at or after its end. The client numbers
+   * its appends, so the stream recognizes a request that is repeated after a lost response.
    *
-   * @throws LostAnswerException if the outcome is unknown; a {@link #producer} goes on instead
    * @throws StreamClosedException if the stream is closed
    */
   public String append(String contentType, byte[] data) throws ClientException {
@@ -301,33 +358,15 @@ public final class NamedStream {
   }
 
   /**
-   * Like {@link #append}. With a key, the call repeats a request whose response is lost.
+   * Like {@link #append}.
    *
-   * @return the offset after the data. If the stream has had the key, the result is the stream's
-   *     end, or else the option {@code at}, so that the caller overlooks no append of others
+   * @return with the option {@code at}, an offset that is safe as the next {@code at}: the one
+   *     after the data, or else {@code at} itself. {@link #BEGINNING} if the stream was deleted
+   *     before a lost response was repeated
    */
   public String appendWith(AppendOptions options, String contentType, byte[] data)
       throws ClientException {
-    Retries.Call call = retries.call(options.key() == null ? Kind.SINGLE_WRITE : Kind.KEYED_WRITE);
-    boolean wasSeen = seen.contains(name);
-    return call.send(
-        node -> {
-          // the lost attempt may be stored in a stream that somebody has deleted since
-          boolean mayCreate =
-              options.create() && !(call.isInDoubt() && (wasSeen || seen.contains(name)));
-          try {
-            return appendOnce(node, options, contentType, data);
-          } catch (ProblemException e) {
-            if (e.status() != 404 || !mayCreate) {
-              throw e;
-            }
-            createForAppend(contentType, call.isInDoubt());
-            if (!retries.currentUrl().equals(node.url())) {
-              throw ActiveNode.unavailable("Another node has created the stream"); // try that one
-            }
-            return appendOnce(node, options, contentType, data);
-          }
-        });
+    return new StreamAppend(retries, this, options, contentType, data).run();
   }
 
   /**
@@ -435,6 +474,7 @@ public final class NamedStream {
    */
   @Nullable Stored produce(String contentType, byte[] data, String id, long seq, Stored confirmed)
       throws ClientException {
+    var numbers = new WriteCall.Numbers(id, 0, seq);
     String[] expected = {""};
     // a stream that has forgotten the producer refuses every number but 0
     Retries.Call call = retries.call(seq == 0 ? Kind.KEYED_WRITE : Kind.REPEATABLE_WRITE);
@@ -442,14 +482,14 @@ public final class NamedStream {
       return call.send(
           node -> {
             HttpResponse<InputStream> head =
-                watched(node, same -> postAs(same, id, seq, contentType, "", data));
+                retries
+                    .watch(node, false)
+                    .ofStream(path)
+                    .send(same -> postAs(same, numbers, contentType, "", "", data));
             expected[0] = seq == 0 ? "" : header(head, "Producer-Expected-Seq");
             Answer answer = answer(node, head);
             if (head.statusCode() == 204 && !call.isInDoubt()) {
-              throw LostAnswerException.unknown(
-                  "the stream has had this append's number before. Either a proxy has sent the"
-                      + " request twice, or a copy of this process from the same snapshot has used"
-                      + " the number");
+              throw LostAnswerException.ofUnexpectedDuplicate();
             }
             return new Stored(answer.page.nextOffset(), answer.receipt);
           });
@@ -503,53 +543,6 @@ public final class NamedStream {
     }
   }
 
-  private String appendOnce(Transport node, AppendOptions options, String contentType, byte[] data)
-      throws ClientException {
-    String at = Objects.requireNonNullElse(options.at(), "");
-    String key = options.key();
-    Retries.Request<Written> alone =
-        same ->
-            written(
-                same,
-                key == null
-                    ? request(same, "POST", path, data, TYPE, contentType, "If-Match", at)
-                    : postAs(same, producerOf(key), 0, contentType, at, data));
-    JsonValues.Content write =
-        out -> {
-          out.writeStringProperty("stream", plainName);
-          out.writeStringProperty("contentType", contentType);
-          out.writeStringProperty("base64", Base64.getEncoder().encodeToString(data));
-          if (key != null) {
-            out.writeStringProperty("key", key);
-          }
-          if (!at.isEmpty()) {
-            out.writeStringProperty("at", at);
-          }
-        };
-    Retries.Request<Written> attempt =
-        data.length > SharedWrites.MAX_DATA_BYTES
-            ? alone
-            : same -> same.writes().append(write, alone, result -> written(same, result, true));
-    if (key == null) {
-      return attempt.sendTo(node).offset;
-    }
-    Written written = watched(node, attempt);
-    return written.status == 204 && !at.isEmpty() ? at : written.offset;
-  }
-
-  private Written createOnce(Transport node, String contentType) throws ClientException {
-    return node.writes()
-        .append(
-            out -> {
-              out.writeStringProperty("stream", plainName);
-              out.writeObjectPropertyStart("create");
-              out.writeStringProperty("contentType", contentType.strip());
-              out.writeEndObject();
-            },
-            same -> written(same, request(same, "PUT", path, NO_BODY, TYPE, contentType)),
-            result -> written(node, result, true));
-  }
-
   /**
    * @param from the position to replace; empty for any
    */
@@ -571,12 +564,12 @@ public final class NamedStream {
             result -> written(node, result, false));
   }
 
-  private Written written(Transport node, HttpResponse<InputStream> head) throws ClientException {
+  Written written(Transport node, HttpResponse<InputStream> head) throws ClientException {
     return new Written(head.statusCode(), answer(node, head).page.nextOffset());
   }
 
   /** Reads the result of a write in a shared request, or throws its error. */
-  private Written written(Transport node, Json result, boolean hasOffset) throws ClientException {
+  Written written(Transport node, Json result, boolean hasOffset) throws ClientException {
     int status = (int) result.number("status", 0);
     String offset = result.text("offset", "");
     if (status / 100 != 2) {
@@ -584,36 +577,45 @@ public final class NamedStream {
     } else if (hasOffset ? offset.isEmpty() : status != 204) {
       throw SharedWrites.badResult(node);
     }
-    seen.add(name);
     return new Written(status, offset);
   }
 
-  private HttpResponse<InputStream> postAs(
-      Transport node, String id, long seq, String type, String at, byte[] data)
+  /**
+   * @param at empty for no condition
+   * @param create the JSON of the header {@code Replog-Create}, or empty
+   */
+  HttpResponse<InputStream> postAs(
+      Transport node,
+      WriteCall.Numbers producer,
+      String type,
+      String at,
+      String create,
+      byte[] data)
       throws ClientException {
     String[] headers = {
-      TYPE, type, "If-Match", at, "Producer-Id", id, "Producer-Epoch", "0", "Producer-Seq", "" + seq
+      TYPE,
+      type,
+      "If-Match",
+      at,
+      "Replog-Create",
+      create,
+      "Producer-Id",
+      producer.id(),
+      "Producer-Epoch",
+      Long.toString(producer.epoch()),
+      "Producer-Seq",
+      Long.toString(producer.seq())
     };
     return request(node, "POST", path, data, headers);
   }
 
-  private <T> T watched(Transport node, Retries.Request<T> attempt) throws ClientException {
-    return retries.watch(node, false).ofStream(path).send(attempt);
-  }
-
-  private void createForAppend(String contentType, boolean isAppendInDoubt) throws ClientException {
-    try {
-      retries.send(Kind.REPEATABLE_WRITE, node -> createOnce(node, contentType));
-    } catch (ClientException e) {
-      if (e.status() != 409) { // with 409, somebody else was first, with other settings
-        e.setFinal(isAppendInDoubt);
-        throw e;
-      }
+  static String producerOf(String key) {
+    String id = ProducerIds.ofKey(Json.encodable(key, "the key"));
+    if (id.isEmpty() || id.length() > MAX_PRODUCER_ID_BYTES) {
+      throw new IllegalArgumentException(
+          "a key has 1 to 200 bytes in percent-encoding; use the hash of a longer one");
     }
-  }
-
-  private static String producerOf(String key) {
-    return ProducerIds.ofKey(Json.encodable(key, "the key"));
+    return id;
   }
 
   private interface PageHandler {
@@ -703,6 +705,10 @@ public final class NamedStream {
     return Set.of(400, 404, 410, 412).contains(failure.status());
   }
 
+  String name() {
+    return plainName;
+  }
+
   String encodedName() {
     return name;
   }
@@ -765,19 +771,12 @@ public final class NamedStream {
     } else if (!method.equals("GET") && head.statusCode() != 204) {
       throw node.badAnswer(head, "a node confirms this request with 204");
     }
-    if (!method.equals("DELETE")) {
-      seen.add(name);
-    } else if (isOfStream) {
-      seen.remove(name);
-    }
     return new Answer(page, header(head, "Stream-Cursor"), header(head, "Replog-Receipt"));
   }
 
-  /** Notes that the stream is absent, or names it in the error that it is closed. */
+  /** Names the stream in the error that it is closed. */
   private ClientException onError(ClientException error, boolean isClosed) {
-    if (error.status() == 404) {
-      seen.remove(name);
-    }
+
     return error instanceof ProblemException refused && refused.status() == 409 && isClosed
         ? new StreamClosedException(name, refused.problem())
         : error;
@@ -795,8 +794,18 @@ public final class NamedStream {
     return offset;
   }
 
+  /** Rejects a TTL with which a new stream would be gone at once. */
+  private static void checkTtl(@Nullable Duration ttl) {
+    if (ttl != null && !ttl.isPositive()) {
+      throw new IllegalArgumentException("the TTL of a new stream must be above 0, not " + ttl);
+    }
+  }
+
+  /** Rounds up. Returns an empty text for null. */
   static String seconds(@Nullable Duration time) {
-    return time == null ? "" : Long.toString(time.plusNanos(999_999_999).toSeconds());
+    return time == null
+        ? ""
+        : Long.toString(Times.check(time, "a TTL or an age").plusNanos(999_999_999).toSeconds());
   }
 
   /** Returns the name of a stream as a path. */

@@ -117,26 +117,14 @@ public final class Pools {
    * scans the prefix for each page.
    *
    * @param after null for the first page, and then {@link Pool#next} until that is null
-   * @throws ProblemException with status 400 from a master of 0.12.0
    */
   public Answer<Pool> show(String reader, String prefix, State state, @Nullable String after)
       throws ClientException {
-    try {
-      return get(
-          path(reader, prefix)
-              + "&state="
-              + state.name().toLowerCase(Locale.ROOT)
-              + (after == null ? "" : "&after=" + NamedStream.encode(after)));
-    } catch (ProblemException e) {
-      Problem problem = e.problem();
-      if (e.status() != 400 || !String.valueOf(problem.detail()).contains("\"state\"")) {
-        throw e;
-      }
-      String why =
-          "a master of 0.12.0 shows only the first 100 streams of a pool; finish the upgrade";
-      throw new ProblemException(
-          new Problem(400, problem.name(), problem.title(), why, problem.facts()));
-    }
+    return get(
+        path(reader, prefix)
+            + "&state="
+            + state.name().toLowerCase(Locale.ROOT)
+            + (after == null ? "" : "&after=" + NamedStream.encode(after)));
   }
 
   private Answer<Pool> get(String path) throws ClientException {
@@ -162,9 +150,6 @@ public final class Pools {
   /**
    * Retries the paused and the parked jobs under a prefix, and no deferred one. Returns their
    * number. After a failure, the same call goes on with the rest.
-   *
-   * @throws ProblemException with status 400 from a master of 0.12.0 if more than 100 streams fail.
-   *     The first 100 are then retried
    */
   public long retryAll(String reader, String prefix) throws ClientException {
     long[] retried = {0};
@@ -179,35 +164,18 @@ public final class Pools {
     for (State state : List.of(State.FAILING, State.PARKED)) {
       String after = null;
       do {
-        Pool page;
-        try {
-          page = show(reader, prefix, state, after).value();
-        } catch (ProblemException e) {
-          if (e.status() != 400 || !retryAtOldMaster(reader, prefix, listener)) {
-            throw e;
-          }
-          return;
-        }
-        retryEach(page, "onlyFailed", listener);
+        Pool page = show(reader, prefix, state, after).value();
+        retryEach(page, listener);
         after = page.next();
       } while (after != null);
     }
   }
 
-  /** Returns whether the one view of a master of 0.12.0 has had all streams that fail. */
-  private boolean retryAtOldMaster(String reader, String prefix, RetryListener listener)
-      throws ClientException {
-    Pool pool = show(reader, prefix).value();
-    retryEach(pool, null, listener);
-    return pool.parked() == 0 && pool.failing() <= pool.behind().size();
-  }
-
-  private void retryEach(Pool page, @Nullable String flag, RetryListener listener)
-      throws ClientException {
+  private void retryEach(Pool page, RetryListener listener) throws ClientException {
     for (Pool.Behind stream : page.behind()) {
       if (stream.isHeldBack() && !stream.state().equals("deferred")) {
         try {
-          retry(page.reader(), stream.name(), stream.from(), flag);
+          retry(page.reader(), stream.name(), stream.from(), "onlyFailed");
           listener.onRetried(stream.name());
         } catch (ProblemException e) {
           if (e.status() == 400 || e.status() == 409) {

@@ -14,6 +14,7 @@ import java.time.Instant;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <ul>
  *   <li>If a response to a read is lost, the client retries and continues after the last received
  *       entry.
- *   <li>After a lost response, the client sends an append again only if it has an idempotency key,
+ *   <li>After a lost response, the client sends a message again only if it has an idempotency key,
  *       because only then can the node recognize the repetition.
  *   <li>The client does not follow redirects. A node that is not the master names the master in its
  *       {@link Problem}.
@@ -52,7 +53,8 @@ public final class ReplogClient implements AutoCloseable {
   private final AtomicLong epoch = new AtomicLong();
   private final Set<URI> served = ConcurrentHashMap.newKeySet();
   private final OpenProducers producers = new OpenProducers();
-  private final SeenStreams seenStreams = new SeenStreams();
+  private final NumberedProducers markedProducers = new NumberedProducers(true);
+  private final NumberedProducers lastingProducers = new NumberedProducers(false);
   private final Failover failover;
   private final Retries retries;
 
@@ -362,12 +364,23 @@ public final class ReplogClient implements AutoCloseable {
   /**
    * Stores up to 100 writes to several streams: all of them or none, and once.
    *
-   * @return for each write, the offset of its stream's end. That is empty for a position, and for
-   *     all writes if an earlier attempt, or an earlier commit with the same key, has stored them
+   * @return for each write, an offset that is safe as its stream's next {@code at}. That is the
+   *     stream's end; but if an earlier attempt has stored the commit, a write with {@code at} gets
+   *     that offset again. A position, and a stream that is gone, get {@link NamedStream#BEGINNING}
    * @throws CommitRefusedException if a write has failed
    */
   public List<String> commit(List<Write> writes) throws ClientException {
-    return new Commit(patient(Failover.DEFAULT), writes, false).run();
+    return Commit.run(patient(Failover.DEFAULT), writes, null);
+  }
+
+  /**
+   * Like {@link #commit(List)}, but stores nothing if the stream of the first append has had the
+   * {@linkplain NamedStream.AppendOptions#key key}.
+   *
+   * @throws IllegalArgumentException if no write is an append
+   */
+  public List<String> commit(List<Write> writes, String key) throws ClientException {
+    return Commit.run(patient(Failover.DEFAULT), writes, Objects.requireNonNull(key, "key"));
   }
 
   /** Passes the streams whose names begin with a prefix to the consumer, in order. */
@@ -749,8 +762,8 @@ public final class ReplogClient implements AutoCloseable {
     return producers;
   }
 
-  SeenStreams seenStreams() {
-    return seenStreams;
+  NumberedProducers numberedProducers(boolean isMarked) {
+    return isMarked ? markedProducers : lastingProducers;
   }
 
   /** Returns the transport to a node, which closes with this client. */

@@ -119,6 +119,11 @@ final class Retries {
     return outages == null && keyPatience().compareTo(time) <= 0;
   }
 
+  NumberedProducers numberedProducers() {
+    boolean mayBeForgotten = keyPatience().compareTo(NumberedProducers.SURELY_REMEMBERED) <= 0;
+    return client.numberedProducers(mayBeForgotten);
+  }
+
   MasterWatch watch(Transport node, boolean mayRenew) {
     return new MasterWatch(client, urls, node, mayRenew && !isSingleAttempt(), keyPatience());
   }
@@ -240,6 +245,11 @@ final class Retries {
     /** Returns whether an earlier attempt of this write may have succeeded. */
     boolean isInDoubt() {
       return isInDoubt;
+    }
+
+    /** Returns the start of the first attempt of a keyed write that may have succeeded, or null. */
+    @Nullable Moment doubtSince() {
+      return keySent;
     }
 
     private boolean isKeyOlderThan(Duration age) {

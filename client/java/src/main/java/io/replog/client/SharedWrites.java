@@ -25,7 +25,7 @@ final class SharedWrites {
 
   private static final int MAX_WRITE_BYTES = 2 * MAX_DATA_BYTES;
 
-  /** How long writes go alone after a node of 0.12.0 or a proxy has refused the route. */
+  /** How long writes go alone after a proxy has refused the route. */
   private static final Duration AFTER_REFUSAL = Duration.ofMinutes(1);
 
   private static final String JSON = "application/json";
@@ -55,7 +55,7 @@ final class SharedWrites {
   }
 
   /**
-   * Makes one attempt of an append or a creation.
+   * Makes one attempt of an append.
    *
    * @param write the members of the write in a shared request
    * @param alone sends the same write as a plain request
@@ -138,7 +138,7 @@ final class SharedWrites {
     } catch (ClientException e) {
       needsProbe = e instanceof LostAnswerException lost && lost.isFromProxy();
       // a proxy may also answer the route with a page and 200
-      if (refusesRoute(e) || e instanceof BadAnswerException) {
+      if ((refusesRoute(e) || e instanceof BadAnswerException) && !refusesToken(e)) {
         refused = Moment.now();
       }
       if (!refusesRoute(e)) {
@@ -186,6 +186,14 @@ final class SharedWrites {
           List<Json> results = json.objects("results");
           return results.size() == writes.size() ? results : null;
         });
+  }
+
+  /** Returns whether the token was refused, which says nothing about the route. */
+  private static boolean refusesToken(ClientException failure) {
+    return (failure instanceof BadAnswerException answer
+            ? answer.responseStatus()
+            : failure.status())
+        == 401;
   }
 
   /** Returns whether nothing is stored, and a plain request might get another response. */

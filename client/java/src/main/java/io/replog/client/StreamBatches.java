@@ -6,7 +6,6 @@ import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.IntFunction;
@@ -17,14 +16,6 @@ import tools.jackson.core.ObjectReadContext;
 /** Appends the batches of a {@link Producer} to a stream, as a producer of the protocol. */
 final class StreamBatches implements Producer.Target<byte[], String> {
   private static final int MAX_APPEND_BYTES = 8 << 20;
-
-  /**
-   * The master may forget a producer after ten idle minutes if its id is this mark and 32
-   * hexadecimal digits.
-   */
-  private static final String MARK = "replog:";
-
-  private static final Duration MAX_MARKED_PATIENCE = Duration.ofMinutes(5);
 
   private static final Stored NOTHING = new Stored(NamedStream.BEGINNING, "");
 
@@ -130,7 +121,9 @@ final class StreamBatches implements Producer.Target<byte[], String> {
   }
 
   /** Returns the id for a random UUID, which the master may forget unless the patience is long. */
-  static String newProducerId(NamedStream stream, String uuid) {
-    return stream.givesUpWithin(MAX_MARKED_PATIENCE) ? MARK + uuid.replace("-", "") : uuid;
+  private static String newProducerId(NamedStream stream, String uuid) {
+    return stream.givesUpWithin(NumberedProducers.SURELY_REMEMBERED)
+        ? NumberedProducers.MARK + uuid.replace("-", "")
+        : uuid;
   }
 }

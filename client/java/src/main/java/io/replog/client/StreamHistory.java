@@ -20,7 +20,7 @@ public final class StreamHistory {
   private static final long MAX_APPENDS = 4000;
 
   /** The offset before a stream's first append begins so. */
-  private static final String NO_APPENDS = "0".repeat(16);
+  static final String NO_APPENDS = "0".repeat(16);
 
   private final Retries retries;
   private final NamedStream stream;

@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
  * }</pre>
  *
  * <p>If the master refuses the wait, the attempt has failed with that cause. A {@code Wait} that
- * another exception wraps is a failure too.
+ * another exception wraps is a failure too. After {@link Claim#finish}, the job is done, and the
+ * worker reports a {@code Wait} as an {@link IllegalStateException} of the handler.
  */
 public final class Wait extends RuntimeException {
   private static final long serialVersionUID = 1;
@@ -35,14 +36,21 @@ public final class Wait extends RuntimeException {
   /**
    * Defers the job until a time on the master's clock, and sets its attempts to 0. A past time
    * means now.
+   *
+   * @throws IllegalArgumentException if the time is after the year 9999
    */
   public static Wait until(Instant time) {
-    return new Wait("deferred until " + time, requireNonNull(time), null, false);
+    return new Wait(
+        "deferred until " + time, Times.check(time, "the end of a deferral"), null, false);
   }
 
-  /** Like {@link #until}, counted from the master's present time. A negative delay means now. */
+  /**
+   * Like {@link #until}, counted from the master's present time. A negative delay means now.
+   *
+   * @throws IllegalArgumentException if the delay is above 100 years
+   */
   public static Wait delay(Duration delay) {
-    return new Wait("deferred for " + delay, null, requireNonNull(delay), false);
+    return new Wait("deferred for " + delay, null, Times.check(delay, "a delay"), false);
   }
 
   /**

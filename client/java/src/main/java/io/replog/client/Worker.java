@@ -52,7 +52,7 @@ public final class Worker {
    * @param concurrency how many pages the worker handles at once, each of another stream. Above 1,
    *     the handler runs on threads of the worker, and must be thread-safe
    * @param maxAttempts after so many failed attempts the master parks a job, once its append has
-   *     failed alone; 0 for no limit. It parks none while a node runs 0.12.0
+   *     failed alone; 0 for no limit.
    * @param pause returns the pause after a failed attempt, whose number begins at 1. It replaces
    *     {@code growingPauses}; null for none
    */

@@ -16,18 +16,18 @@
  * </ul>
  *
  * <p><b>Retries.</b> The client never risks appending a message twice. After a lost response or
- * status 504, it repeats only reads and writes that the node recognizes, such as an append with a
- * key. After 429 or 503 it repeats any request, and observes {@code Retry-After}. A {@link
- * io.replog.client.Failover} names other nodes and a time limit; without one, {@link
- * io.replog.client.Limits#attempts} applies. A read continues after the last received entry.
+ * status 504, it repeats only reads and writes that the node recognizes, such as an append to a
+ * stream, or a message with a key. After 429 or 503 it repeats any request, and observes {@code
+ * Retry-After}. A {@link io.replog.client.Failover} names other nodes and a time limit; without
+ * one, {@link io.replog.client.Limits#attempts} applies. A read continues after the last received
+ * entry.
  *
  * <ul>
  *   <li>Producers and streams always have a failover. A call without one repeats a 429 for 30 s,
  *       and fails at once after a 421 or without a connection. By default it makes four attempts
  *       after a lost response, a 504, a proxy's 408 or 5xx, or a 503 with {@code Retry-After}.
  *   <li>Some calls are not safe to repeat, so they fail once an attempt has perhaps succeeded.
- *       These are an append without a key, to the log or to a stream, a stream's {@code delete},
- *       and {@code removeSecondary}.
+ *       These are a message without a key, a stream's {@code delete}, and {@code removeSecondary}.
  *   <li>If an attempt of a write may have succeeded and a later one is refused, the call throws a
  *       {@link io.replog.client.LostAnswerException}.
  *   <li>A call fails at once if it cannot wait as long as {@code Retry-After} asks.

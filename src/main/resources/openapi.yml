@@ -1219,6 +1219,7 @@ paths:
         Finish the page with `PUT /v1/readers/READER/NAME`, with `from` in `If-Match` and `next` as the body. Percent-encode the stream's name there.
         A position in `POST /v1/writes` finishes it too. `POST /v1/leases/READER/NAME` can renew or end the lease.
         If the lease runs out first, the attempt has failed, and another claim gets the first append of the page with the next `attempt`.
+        A job whose lease has run out twice in a row, or once before its last attempt, waits until no other job of its pool runs whose last lease has run out.
 
         | response | cause | the worker |
         |---|---|---|
@@ -1252,7 +1253,7 @@ paths:
         - name: limit
           in: query
           description: Most appends in the page
-          schema: {type: integer, minimum: 1, maximum: 4000, default: 100}
+          schema: {type: integer, minimum: 1, maximum: 4000, default: 1}
         - name: pages
           in: query
           description: >-
@@ -1263,7 +1264,7 @@ paths:
           in: query
           description: >-
             The master parks a job that has failed this often, once its append has failed alone. By default it parks none.
-            While a node of 0.12.0 takes part, a job whose attempts are used up waits until the upgrade is complete
+            A lease that has run out beside others parks no job, so that job gets one more attempt
           schema: {type: integer, minimum: 1, maximum: 1000000}
       responses:
         "200":
@@ -1277,7 +1278,7 @@ paths:
                     required: [pages]
                     properties:
                       pages: {type: array, items: {$ref: "#/components/schemas/StreamPage"}}
-              example: {name: orders/7, from: "-1", status: 200, next: 0000000000000001-27e6437b, upToDate: true, closed: false, attempt: 1, lease: 1-1-5c2f09e1-0-1-7530-1, leaseMs: 30000, messages: [{paid: true}]}
+              example: {name: orders/7, from: "-1", status: 200, next: 0000000000000001-27e6437b, upToDate: true, closed: false, attempt: 1, lease: 1-100000-5c2f09e1-0-1-7530-1, leaseMs: 30000, messages: [{paid: true}]}
         "204": {description: The wait has ended without work}
         "400": {$ref: "#/components/responses/InvalidRequest"}
         "403": {$ref: "#/components/responses/StreamForbidden"}
@@ -1304,14 +1305,14 @@ paths:
         - After 503 or 504 the lease may still run, so the worker tries again.
         - The master answers `fail`, `defer` and `park` once a majority has the attempts and the wait. A repetition gets 204, and counts once.
         - After a `fail`, or a lease that has run out, the stream's pages have one append each, until the position has passed that page.
-        - **422 `wait-refused` means that the lease goes on,** so send `fail` with its `detail`. The master refuses a wait beyond the stream's `Stream-Expires-At`, beside a node of 0.12.0, and without room for a position.
+        - **422 `wait-refused` means that the lease goes on,** so send `fail` with its `detail`. The master refuses a wait beyond the stream's `Stream-Expires-At`, and without room for a position.
         - The master keeps the first KiB of `error` in memory, until the position changes or the stream is deleted. The error appears in the pool's view, and in no log line or metric.
         - After a takeover, the new master adopts a lease when the worker next sends one of these actions. It answers 409 instead if the position has changed meanwhile, or if another worker has the stream or has ended a later lease of it.
 
         An operator sends `retry` or `skip`, which get 412 if the position is not `from`.
         `retry` ends a wait, and sets the attempts of a parked job to 0.
         `skip` stores the position after the next append, or the first offset that remains if that append is gone.
-        Without `force`, it gets 409 unless the job is parked, or the next append has failed alone or is gone.
+        Without `force`, it gets 409 unless the next append has failed alone or is gone, also if the job is parked.
       parameters:
         - {name: reader, in: path, required: true, schema: {type: string}, example: mailer}
         - {$ref: "#/components/parameters/StreamName"}
@@ -1339,9 +1340,9 @@ paths:
                 force: {type: boolean, description: "For skip: also skip an append that may be a good one"}
               additionalProperties: false
             examples:
-              renew: {value: {action: renew, lease: 1-1-5c2f09e1-0-1-7530-1}}
-              fail: {value: {action: fail, lease: 1-1-5c2f09e1-0-1-7530-1, error: no item}}
-              defer: {value: {action: defer, lease: 1-1-5c2f09e1-0-1-7530-1, delayMs: 900000, wakeOnAppend: true}}
+              renew: {value: {action: renew, lease: 1-100000-5c2f09e1-0-1-7530-1}}
+              fail: {value: {action: fail, lease: 1-100000-5c2f09e1-0-1-7530-1, error: no item}}
+              defer: {value: {action: defer, lease: 1-100000-5c2f09e1-0-1-7530-1, delayMs: 900000, wakeOnAppend: true}}
               skip: {value: {action: skip, from: "-1"}}
       responses:
         "200": &skippedPage
@@ -1371,7 +1372,7 @@ paths:
       operationId: listPools
       summary: List the pools that workers have claimed from
       description: >-
-        A pool is a reader with a prefix. The active master lists those with a claim in the last day. A token with a prefix gets
+        A pool is a reader with a prefix. The active master lists those with a claim in the last day, or with a parked job. A token with a prefix gets
         only the pools within that prefix.
       responses:
         "200": &pools
@@ -1440,8 +1441,10 @@ paths:
       operationId: forgetPool
       summary: Make the active master stop reporting a retired pool
       description: >-
-        Appends and positions stay. The pool leaves the list, and its gauges become 0, until its next claim. The master
-        keeps this in memory only, for the last 100 pools, and also accepts a pool that it does not know. It answers 409 while a worker has a lease or waits for one.
+        Appends and positions stay. The master clears the reader's attempts, except in the streams of the reader's other pools, and the count `dropped`.
+        The pool leaves the list, and its gauges become 0, until its next claim. The master
+        keeps this in memory only, for the last 100 pools, and also accepts a pool that it does not know. It answers 409 while a worker has a lease or waits for one,
+        and while a job is deferred or parked.
       parameters:
         - {name: reader, in: path, required: true, schema: {type: string}, example: mailer}
         - *poolPrefix
@@ -1450,7 +1453,10 @@ paths:
         "400": {$ref: "#/components/responses/InvalidRequest"}
         "409": {$ref: "#/components/responses/Conflict"}
         "421": {$ref: "#/components/responses/NotMaster"}
+        "500": {$ref: "#/components/responses/Failed"}
         "503": {$ref: "#/components/responses/NotNow"}
+        "504": {$ref: "#/components/responses/UnknownOutcome"}
+        "507": {$ref: "#/components/responses/DiskFull"}
   /trim:
     post:
       tags: [operating]

@@ -31,8 +31,6 @@ let resultOf = '';
  */
 let endedHold = null;
 let isBusy = false;
-/** Whether the master that has last answered can defer jobs. */
-let hasDeferrals = false;
 
 const shownStream = () => pool?.behind.find(({ name }) => name === option('stream'));
 const place = () => JSON.stringify([option('reader'), option('prefix'), option('stream')]);
@@ -108,15 +106,13 @@ function cutNote() {
 const mayBeGood = ({ failedAlone, state }) => !failedAlone && state !== 'gone';
 
 /** @param {Behind} stream */
-const maySkip = (stream) => stream.state === 'parked' || !mayBeGood(stream);
-
-/** @param {Behind} stream */
 function advice(stream) {
+  if (stream.state === 'parked' && mayBeGood(stream)) return 'This job holds back its stream until you retry it. A later append may have caused the error. ';
   if (stream.state === 'parked') return 'This job holds back its stream until you retry or skip it. ';
   if (stream.state === 'deferred') return 'A worker has deferred this job. It returns by itself. ';
   return mayBeGood(stream) && (stream.error === undefined
     ? 'You can skip this append once it has failed alone. '
-    : 'A later append may have caused the error. The next attempt gets this one alone. ');
+    : 'A later append or another job may have caused the error. You can skip this append once it has failed alone. ');
 }
 
 /** @param {Behind} stream */
@@ -139,7 +135,7 @@ function details(stream) {
     h('p', { class: 'hint' }, advice(stream), link({ view: 'streams', prefix: name, stream: name }, {}, 'Show the stream')),
     h('div', { class: 'buttons' },
       h('button', { type: 'button', id: 'retry', disabled: isBusy || !(hasFailed || isDeferred) }, isDeferred ? 'Run now …' : 'Retry now …'),
-      h('button', { type: 'button', id: 'skip', class: 'second danger', disabled: isBusy || !maySkip(stream) }, 'Skip …')),
+      h('button', { type: 'button', id: 'skip', class: 'second danger', disabled: isBusy || mayBeGood(stream) }, 'Skip …')),
   ];
 }
 
@@ -163,7 +159,6 @@ function drawStream() {
 /** @param {Pool & {behind: Behind[]} | null} chosen */
 export function draw(chosen) {
   pool = chosen;
-  if (chosen) hasDeferrals = chosen.deferred !== undefined;
   const stream = shownStream();
   if (stream) loadAppend(stream);
   else append = { key: '', text: null, problem: null, isLoading: false }; // a new stream can get its name, and begins at -1 too
@@ -197,8 +192,8 @@ function question(action, reader, stream) {
 
 /** @type {(action: 'retry' | 'skip', reader: string, stream: Behind) => Promise<HTMLElement>} */
 async function send(action, reader, { name, from, state }) {
-  // A retry must not start a job that a worker has deferred meanwhile. A master of 0.12.0 defers none, and rejects the member.
-  const guard = action === 'retry' && state !== 'deferred' && hasDeferrals && { onlyFailed: true };
+  // A retry must not start a job that a worker has deferred meanwhile.
+  const guard = action === 'retry' && state !== 'deferred' && { onlyFailed: true };
   try {
     const request = { ...json('POST', { action, from, ...guard }), signal: AbortSignal.timeout(LONGEST_WAIT) };
     await ask(leader(), `v1/leases/${encodeURIComponent(reader)}/${encodedName(name)}`, request);

@@ -70,8 +70,7 @@ public final class PoolCommand extends ReplogCommand {
           "Shows a reader's backlog, and the streams that fail, are parked or have waited longest.",
       footer = {
         "",
-        "Without --state, the command lists up to 100 streams. A master of 0.12.0 parks"
-            + " nothing, and refuses --state.",
+        "Without --state, the command lists up to 100 streams.",
         "",
         "The master keeps the waiting times of a pool's streams in 164 KiB, which is enough for"
             + " about 700 streams with short names. Beyond that, it estimates these times from a"
@@ -185,7 +184,13 @@ public final class PoolCommand extends ReplogCommand {
       description =
           "Makes the master stop reporting a retired pool, until a worker claims again. Appends"
               + " and positions stay.",
-      footer = {"", "With --output json, the document has 'reader' and 'prefix'."})
+      footer = {
+        "",
+        "The master clears the pool's failed attempts, so that the TTLs of its streams count again."
+            + " It refuses while the pool has a worker, or a deferred or parked job.",
+        "",
+        "With --output json, the document has 'reader' and 'prefix'."
+      })
   static final class Forget extends PoolSubcommand {
     @Parameters(
         paramLabel = "PREFIX",

@@ -28,6 +28,7 @@ final class ClaimMetrics {
   private final Claims claims;
   private final MeterRegistry registry;
   private final MultiGauge queued;
+  private final MultiGauge parked;
   private final List<PoolGauge> gauges = new ArrayList<>();
   private final Map<Name, DropCounter> dropCounters = new HashMap<>();
 
@@ -48,7 +49,10 @@ final class ClaimMetrics {
     gauge(Meters.POOL_APPENDS, "Appends of the reader's backlog", Totals::appends);
     gauge(Meters.POOL_FAILING, "Streams whose last attempt has failed", Totals::failing);
     gauge(Meters.POOL_DEFERRED, "Streams whose job waits for its time", Totals::deferred);
-    gauge(Meters.POOL_PARKED, "Streams whose job waits for a retry or a skip", Totals::parked);
+    parked =
+        MultiGauge.builder(Meters.POOL_PARKED)
+            .description("Streams whose job waits for a retry or a skip")
+            .register(registry);
     gauge(
         Meters.POOL_OLDEST_WAIT,
         "Time since the master learned of the pool's oldest unfinished work",
@@ -59,7 +63,8 @@ final class ClaimMetrics {
   synchronized void refresh() {
     List<Totals> pools = new ArrayList<>(claims.totals());
     List<Name> forgotten = claims.forgotten();
-    refreshDropCounters(pools, forgotten);
+    refreshDropCounters(pools);
+    refreshParked(pools, forgotten);
     // a forgotten pool reports 0, because ReplogPoolVanished fires if a backlog's gauge disappears
     forgotten.forEach(pool -> pools.add(Totals.empty(pool)));
     List<MultiGauge.Row<?>> rows = new ArrayList<>();
@@ -72,20 +77,24 @@ final class ClaimMetrics {
     }
   }
 
+  private void refreshParked(List<Totals> pools, List<Name> forgotten) {
+    Map<Name, Long> jobs = new HashMap<>(claims.parkedWithoutPool());
+    forgotten.forEach(pool -> jobs.putIfAbsent(pool, 0L));
+    pools.forEach(pool -> jobs.put(nameOf(pool), pool.parked()));
+    List<MultiGauge.Row<?>> rows = new ArrayList<>();
+    jobs.forEach((pool, count) -> rows.add(MultiGauge.Row.of(tags(pool), count)));
+    parked.register(rows, true);
+  }
+
   private void gauge(String name, String description, Function<Totals, Number> value) {
     gauges.add(
         new PoolGauge(MultiGauge.builder(name).description(description).register(registry), value));
   }
 
-  /**
-   * A forgotten pool keeps its last count. A claim can bring that count back, and after a 0,
-   * Prometheus would take it for new drops.
-   */
-  private void refreshDropCounters(List<Totals> pools, List<Name> forgotten) {
+  private void refreshDropCounters(List<Totals> pools) {
     Set<Name> outdated = new HashSet<>(dropCounters.keySet());
-    forgotten.forEach(outdated::remove);
     for (Totals pool : pools) {
-      Name name = new Name(pool.reader(), pool.prefix());
+      Name name = nameOf(pool);
       outdated.remove(name);
       dropCounters.computeIfAbsent(name, _ -> dropCounter(pool)).count().set(pool.dropped());
     }
@@ -97,7 +106,7 @@ final class ClaimMetrics {
     return new DropCounter(
         FunctionCounter.builder(Meters.POOL_DROPPED, count, AtomicLong::get)
             .description("Unfinished appends that an expiry, a deletion, a cap or a cut has taken")
-            .tags(tags(pool))
+            .tags(tags(nameOf(pool)))
             .register(registry),
         count);
   }
@@ -106,13 +115,17 @@ final class ClaimMetrics {
     return Tags.of(Meters.READER, StreamName.toPath(reader));
   }
 
-  private static Tags tags(Totals pool) {
+  private static Name nameOf(Totals pool) {
+    return new Name(pool.reader(), pool.prefix());
+  }
+
+  private static Tags tags(Name pool) {
     return tags(pool.reader()).and(Meters.PREFIX, StreamName.toPath(pool.prefix()));
   }
 
   private record PoolGauge(MultiGauge meter, Function<Totals, Number> value) {
     MultiGauge.Row<?> row(Totals pool) {
-      return MultiGauge.Row.of(tags(pool), value.apply(pool));
+      return MultiGauge.Row.of(tags(nameOf(pool)), value.apply(pool));
     }
   }
 

@@ -29,7 +29,7 @@ record ClaimQuery(
     int maxAttempts) {
   private static final long DEFAULT_MS = 30_000;
   private static final long MIN_LEASE_MS = 1000;
-  private static final int DEFAULT_LIMIT = 100;
+  private static final int DEFAULT_LIMIT = 1;
   private static final int MAX_PAGES = 256;
   private static final int MAX_ATTEMPTS = 1_000_000;
 

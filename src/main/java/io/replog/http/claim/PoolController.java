@@ -10,8 +10,10 @@ import io.micronaut.http.annotation.Controller;
 import io.micronaut.http.annotation.Delete;
 import io.micronaut.http.annotation.Get;
 import io.replog.core.stream.Offset;
+import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRow;
 import io.replog.http.access.RequestAuthenticator;
+import io.replog.http.append.StreamResponses;
 import io.replog.http.problem.Json;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.ProblemException;
@@ -122,6 +124,17 @@ final class PoolController {
                       "the pool still has workers (%d); stop them, and let their leases end"
                           .formatted(workers))
                   .response());
+      case PoolView.HasWaits(long jobs) ->
+          completedFuture(
+              new Problem(
+                      Problem.Kind.CONFLICT,
+                      ("the pool still has deferred or parked jobs (%d), whose streams never reach"
+                              + " their TTL; let workers finish them, or give them up with 'replog"
+                              + " pool reset --to end'")
+                          .formatted(jobs))
+                  .response());
+      case PoolView.NotCleared(String stream, StreamOutcome why) ->
+          completedFuture(StreamResponses.of(stream, why, false, true));
       case PoolView.Details pool ->
           Remainder.search(withUnknownStart(pool.behind()), log, client)
               .thenApply(left -> ok(Json.bytes(json -> writeView(json, pool, left)), client));

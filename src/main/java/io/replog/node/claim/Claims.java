@@ -1,6 +1,7 @@
 package io.replog.node.claim;
 
 import io.replog.core.NodeRole;
+import io.replog.core.stream.JobState;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.StreamTable;
 import io.replog.node.api.Node;
@@ -14,6 +15,7 @@ import io.replog.node.read.View;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Future;
@@ -48,6 +50,8 @@ public final class Claims {
   private final Pools pools;
   private final Listings listings;
   private final LeaseActions actions;
+  private final Retirement retirement;
+  private final ParkedJobs parked;
   private long arrivals;
   private boolean isConfirming;
 
@@ -75,6 +79,8 @@ public final class Claims {
             row -> updateQueues(row.name(), row));
     this.listings = new Listings(node, loop, scanner, pools);
     this.actions = new LeaseActions(node, loop, leases, jobs, limits);
+    this.retirement = new Retirement(node, loop, scanner, pools, leases, jobs);
+    this.parked = new ParkedJobs(node, loop, scanner, pools);
     node.streams().spare(leases::isLeased);
     var _ = node.onClusterChange(() -> loop.execute(this::checkRole));
     var _ =
@@ -84,6 +90,7 @@ public final class Claims {
                   @Override
                   public void changed(StreamTable.Applied change) {
                     pools.onChange(change);
+                    parked.onChange(change);
                     leases.onChange(change.name(), change.after());
                     updateQueues(change.name(), change.after());
                   }
@@ -145,9 +152,12 @@ public final class Claims {
     whenConfirmed(onOutcome, () -> listings.list(onOutcome));
   }
 
-  /** Stops reporting the work of a pool without workers, until its next claim. */
+  /**
+   * Clears the attempts of a pool without workers and waits, and stops reporting its work until its
+   * next claim.
+   */
   public void forget(PoolView.Name pool, Consumer<PoolView.Outcome> onOutcome) {
-    whenConfirmed(onOutcome, () -> onOutcome.accept(pools.forget(pool)));
+    whenConfirmed(onOutcome, () -> retirement.forget(pool, onOutcome));
   }
 
   /** Returns the pools that this master has been told to forget. */
@@ -158,6 +168,14 @@ public final class Claims {
   /** Returns the listed pools, without a confirmation and without a wait for the node's thread. */
   public List<PoolView.Totals> totals() {
     return pools.totals();
+  }
+
+  /**
+   * Returns the number of parked jobs outside the listed pools, for each reader with the folder of
+   * these jobs. An outdated result starts a scan, whose result a later call returns.
+   */
+  public Map<PoolView.Name, Long> parkedWithoutPool() {
+    return parked.counts();
   }
 
   public long startedLeases() {
@@ -224,6 +242,7 @@ public final class Claims {
           pool.queue.offer(name);
         } else {
           pool.queue.remove(name);
+          pool.suspects.remove(name);
         }
         advance(pool);
       }
@@ -264,17 +283,18 @@ public final class Claims {
     Doubt doubt = view.doubt();
     if (doubt != null) {
       answer(ticket, new Claim.Unconfirmed(doubt));
-    } else if (pool.queue.isDrained()) {
+    } else if (pool.available() == 0) {
       answer(ticket, ticket.withoutWork);
     } else if (leases.size() >= limits.leases()) {
       answer(ticket, new Claim.TooMany("leases", limits.leases()));
     } else {
-      read(pool, ticket, view.fullRow(pool.queue.takeFirst()));
+      String name = pool.takeNext();
+      read(pool, ticket, name, view.fullRow(name));
     }
   }
 
-  private void read(Pool pool, Ticket ticket, @Nullable StreamRow row) {
-    ReservedPage page = reserve(pool, ticket, row, ticket.claim.pages());
+  private void read(Pool pool, Ticket ticket, String name, @Nullable StreamRow row) {
+    ReservedPage page = reserve(pool, ticket, name, row, ticket.claim.pages());
     if (page != null) {
       pool.endWaiting(ticket);
       var _ =
@@ -285,11 +305,17 @@ public final class Claims {
 
   /** Begins to read a stream's page for a claim, or returns null if no worker may get it. */
   private @Nullable ReservedPage reserve(
-      Pool pool, Ticket ticket, @Nullable StreamRow row, Claim.Pages pages) {
+      Pool pool, Ticket ticket, String name, @Nullable StreamRow row, Claim.Pages pages) {
     if (row == null || !isFree(pool, row)) {
+      pool.suspects.remove(name);
+      return null;
+    }
+    JobState job = leases.job(pool.reader, row);
+    if (!pool.suspects.admit(name, job, ticket.claim.maxAttempts())) {
       return null;
     }
     Lease lease = leases.reserve(pool.reader, row);
+    lease.isTrial = Suspects.needsTrial(lease.job, ticket.claim.maxAttempts());
     if (node.streams().isBeingDeleted(row)) {
       leases.giveBack(lease, FAILURE_PAUSE); // the disk may still refuse the deletion
       return null;
@@ -323,10 +349,10 @@ public final class Claims {
   /** Adds the pages that are there. Each other claim that waits still gets a stream. */
   private void readMore(Pool pool, Ticket ticket) {
     while (ticket.reserved.size() < ticket.claim.maxPages()
-        && pool.queue.size() > pool.waiting.size()
+        && pool.available() > pool.waiting.size()
         && leases.size() < limits.leases()) {
-      StreamRow row = node.streams().row(pool.queue.takeFirst());
-      var _ = reserve(pool, ticket, row, ticket.claim.pages()::readMore);
+      String name = pool.takeNext();
+      var _ = reserve(pool, ticket, name, node.streams().row(name), ticket.claim.pages()::readMore);
     }
     var all =
         CompletableFuture.allOf(
@@ -370,6 +396,7 @@ public final class Claims {
         }
         LeaseId id =
             leases.start(lease, node.cluster().epoch(), extent, ticket.claim, page.row().end().n());
+        pool.onStarted(lease);
         actions.noteUse(page.row());
         started.add(lease);
         grants.add(
@@ -430,6 +457,7 @@ public final class Claims {
       List.copyOf(pool.open).forEach(ticket -> answer(ticket, new Claim.NotMaster()));
     }
     pools.clear();
+    parked.clear();
   }
 
   /** A claim in progress. Closing it withdraws the claim, but ends no lease that has begun. */

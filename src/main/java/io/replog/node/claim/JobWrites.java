@@ -54,7 +54,7 @@ record JobWrites(Node node, NodeLoop loop, Leases leases) {
 
   /** Counts the attempt of a lease that has run out. */
   void expire(Lease lease) {
-    JobState failed = lease.failed();
+    JobState failed = lease.expired();
     storeFailure(
         lease,
         failed,

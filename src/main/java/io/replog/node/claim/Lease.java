@@ -3,6 +3,7 @@ package io.replog.node.claim;
 import static java.util.Objects.requireNonNull;
 
 import io.replog.core.stream.JobState;
+import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamRow;
 import io.replog.node.local.NodeLoop;
 import java.util.ArrayList;
@@ -39,6 +40,9 @@ final class Lease {
   /** The number of appends before the page, which at the beginning starts above the floor. */
   final long pageFrom;
 
+  /** Whether the position is the beginning, which moves with the floor. */
+  final boolean followsFloor;
+
   State state = State.FREE;
   NodeLoop.Timer timer = () -> {};
   long pauseEndNanos;
@@ -54,6 +58,12 @@ final class Lease {
 
   /** See {@link Claim#maxAttempts}; 0 for an adopted lease. */
   int maxAttempts;
+
+  /** Whether {@link Suspects} lets no other suspect run beside this lease. */
+  boolean isTrial;
+
+  /** Whether no other lease of the pool has run beside this one; false for an adopted lease. */
+  boolean isOnlyLease;
 
   /** What the table has for this position. */
   JobState stored;
@@ -82,6 +92,7 @@ final class Lease {
     this.streamId = row.id();
     this.from = row.position(reader).n();
     this.pageFrom = Math.max(from, row.floor().n());
+    this.followsFloor = row.position(reader).equals(Offset.BEGINNING);
     this.firstNanos = nowNanos;
     this.stored = row.job(reader);
     this.job = stored;
@@ -107,8 +118,35 @@ final class Lease {
 
   /** Returns the job's state after this lease has failed. */
   JobState failed() {
+    return ended().failed(failedUntil(), isIndivisible());
+  }
+
+  /** Returns the job's state after this lease has run out, perhaps because of another job. */
+  JobState expired() {
+    return ended().expired(failedUntil(), isIndivisible() && (isTrial || isOnlyLease));
+  }
+
+  /** Forgets the attempts at appends that the floor has passed. */
+  void beginPageAt(long appendsBefore) {
+    if (followsFloor) {
+      job = job.forPageFrom(appendsBefore);
+    }
+  }
+
+  /** Returns whether the last failure had only the next append, and no other job's company. */
+  boolean hasFailedAlone() {
+    long until = job.failedAloneUntil();
+    return until == pageFrom + 1 || (until > pageFrom && !job.isWide());
+  }
+
+  /** A damaged page has no end, so it counts as its first append. */
+  private long failedUntil() {
     long to = requireNonNull(id).to();
-    return ended().failed(to, job.isWide() || width == Claim.Width.ONE || to == pageFrom + 1);
+    return to == from ? pageFrom + 1 : to;
+  }
+
+  private boolean isIndivisible() {
+    return job.isWide() || width == Claim.Width.ONE || requireNonNull(id).to() == pageFrom + 1;
   }
 
   /** Returns the number of appends that are no news to the worker. */
@@ -118,6 +156,11 @@ final class Lease {
 
   boolean isFailing() {
     return job.attempts() > 0 && job.hold() != JobState.Hold.PARKED && state != State.FORGOTTEN;
+  }
+
+  /** Returns whether a worker has the job, is about to get it, or has just ended it. */
+  boolean isActive() {
+    return state == State.RESERVED || state == State.RUNNING || state == State.STORING;
   }
 
   /** Returns whether no claim of the reader may take the stream now. */

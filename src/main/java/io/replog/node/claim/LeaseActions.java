@@ -33,9 +33,9 @@ record LeaseActions(Node node, NodeLoop loop, Leases leases, JobWrites jobs, Cla
 
   private static final String MAY_BE_GOOD =
       "the next append has not failed alone, so it may be a good one. After a failure, the master"
-          + " hands out one append at a time: let the workers run until one has failed. To skip the"
-          + " next append anyway, for example because its job hangs, add --force to the command, or"
-          + " \"force\":true to the body";
+          + " hands out one append at a time: retry a parked job, and let the workers run until one"
+          + " append has failed. To skip the next append anyway, for example because its job hangs"
+          + " or wakes on appends, add --force to the command, or \"force\":true to the body";
 
   void run(String reader, String name, LeaseAction action, Consumer<Outcome> onOutcome) {
     switch (action) {
@@ -180,8 +180,7 @@ record LeaseActions(Node node, NodeLoop loop, Leases leases, JobWrites jobs, Cla
       onOutcome.accept(conflict("the reader is at the stream's end, and has nothing to skip"));
       return;
     }
-    Lease lease = leases.find(reader, row.name());
-    JobState job = lease == null ? row.job(reader) : lease.job;
+    JobState job = leases.job(reader, row);
     var _ =
         skip.pages()
             .read(row.forReads(), position, Claim.Width.ONE)
@@ -205,8 +204,7 @@ record LeaseActions(Node node, NodeLoop loop, Leases leases, JobWrites jobs, Cla
    */
   private static boolean mayBeGood(Claim.Extent page, JobState job) {
     Offset next = page.next();
-    boolean isGivenUp = job.hold() == Hold.PARKED || (job.isWide() && job.attempts() > 0);
-    return !isGivenUp && !page.isGone() && next != null && next.n() != job.failedAloneUntil();
+    return !page.isGone() && next != null && next.n() != job.failedAloneUntil();
   }
 
   private void store(

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * Names one lease, and carries what a later master needs to adopt it. It is no credential: whoever
  * may send it may also claim the stream, and store its position.
  *
- * @param serial counts the leases of the master's process
+ * @param serial see {@link #serial(long, long, JobState)}
  * @param reading see {@link #reading(String, int)}
  * @param from the number of appends before the page
  * @param to the number of appends up to the page's end
@@ -19,6 +19,21 @@ record LeaseId(
     long epoch, long serial, long reading, long from, long to, long millis, int attempt) {
   private static final Pattern TEXT =
       Pattern.compile("([0-9a-f]{1,15})-".repeat(6) + "([0-9a-f]{1,7})");
+
+  private static final int MARK_BITS = 20;
+  private static final long MARK_MASK = (1 << MARK_BITS) - 1;
+
+  /**
+   * Returns a serial that grows with the count. An imported job names a lease of another cluster,
+   * which can look like a later one. The low bits then mark that lease as the predecessor.
+   *
+   * @param count counts the leases of the master's process
+   * @param stored the job's state at the claim
+   */
+  static long serial(long epoch, long count, JobState stored) {
+    long serial = count << MARK_BITS;
+    return isAfter(epoch, serial, stored) ? serial : serial | markOf(stored);
+  }
 
   /** Returns null if no master of this release gives such an id. */
   static @Nullable LeaseId parse(String text) {
@@ -56,12 +71,21 @@ record LeaseId(
   }
 
   boolean isAfterLeaseOf(JobState job) {
-    return epoch == job.leaseEpoch() ? serial > job.leaseSerial() : epoch > job.leaseEpoch();
+    return isAfter(epoch, serial, job) || (serial & MARK_MASK) == markOf(job);
   }
 
   @Override
   public String toString() {
     return "%x-%x-%x-%x-%x-%x-%x".formatted(epoch, serial, reading, from, to, millis, attempt);
+  }
+
+  private static boolean isAfter(long epoch, long serial, JobState job) {
+    return epoch == job.leaseEpoch() ? serial > job.leaseSerial() : epoch > job.leaseEpoch();
+  }
+
+  /** Hashes the lease that has written a state to a number from 1 to {@link #MARK_MASK}. */
+  private static long markOf(JobState job) {
+    return 1 + Math.floorMod(job.leaseEpoch() * 7919 + job.leaseSerial(), MARK_MASK);
   }
 
   private static long part(Matcher parts, int number) {

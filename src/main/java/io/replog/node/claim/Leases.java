@@ -83,6 +83,12 @@ final class Leases {
     return ofStream == null ? null : ofStream.get(reader);
   }
 
+  /** Returns the state of a job, with what the log has had no room for. */
+  JobState job(String reader, StreamRow row) {
+    Lease lease = find(reader, row.name());
+    return lease == null ? row.job(reader) : lease.job;
+  }
+
   /** Returns the lease with this id, unless it has ended. */
   @Nullable Lease running(String reader, String name, String id) {
     Lease lease = find(reader, name);
@@ -119,6 +125,7 @@ final class Leases {
       setError(lease, earlier.error);
       retire(earlier);
     }
+    lease.beginPageAt(lease.pageFrom);
     add(lease, State.RESERVED);
     return lease;
   }
@@ -127,12 +134,15 @@ final class Leases {
     Offset next = page.next();
     lease.isGone = page.isGone();
     lease.width = lease.nextWidth();
+    if (lease.width == Claim.Width.ONE && next != null) {
+      lease.beginPageAt(next.n() - 1); // only the page shows what a cap on bytes has taken
+    }
     lease.endAtClaim = endAtClaim;
     lease.maxAttempts = claim.maxAttempts();
     LeaseId id =
         new LeaseId(
             epoch,
-            started.incrementAndGet(),
+            LeaseId.serial(epoch, started.incrementAndGet(), lease.stored),
             LeaseId.reading(lease.reader, lease.streamId),
             lease.from,
             next == null ? lease.from : next.n(),
@@ -159,6 +169,9 @@ final class Leases {
       adopted.removeFirst();
     }
     Lease lease = reserve(reader, row);
+    if (id.attempt() == 1) {
+      lease.beginPageAt(id.to() - 1);
+    }
     lease.job = lease.job.withAttemptsFrom(id.attempt() - 1);
     run(lease, id);
     return lease;
@@ -212,6 +225,13 @@ final class Leases {
     Lease lease = find(reader, name);
     if (lease != null && lease.state == State.PAUSED) {
       move(lease, State.FREE);
+    }
+  }
+
+  /** Forgets a lease that has ended, with its pause and the attempts that the log lacks. */
+  void forgetEnded(Lease lease) {
+    if (ended.contains(lease)) {
+      forget(lease);
     }
   }
 
@@ -306,7 +326,7 @@ final class Leases {
     if (state != State.STORING) {
       wakeWaiters(lease);
     }
-    boolean isHeld = state == State.RESERVED || state == State.RUNNING || state == State.STORING;
+    boolean isHeld = lease.isActive();
     (isHeld ? ended : held).remove(lease);
     (isHeld ? held : ended).add(lease);
     if (ended.size() > MAX_ENDED) {

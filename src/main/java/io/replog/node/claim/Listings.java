@@ -13,7 +13,9 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BiPredicate;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 
 /**
  * Lists the pools, and the readers that are behind without a pool. A new master learns of a pool
@@ -71,21 +73,26 @@ final class Listings {
   }
 
   private static List<Unclaimed> search(StreamTable.Snapshot table, List<Name> known, Cutoff now) {
+    return unclaimed(
+        table.streams("", "").limit(MAX_SEARCHED),
+        known,
+        (reader, row) -> isBehind(reader, row) && now.judge(reader, row) != Cutoff.Work.DEFERRED);
+  }
+
+  /** Counts for each reader the streams that pass a test, and belong to none of the known pools. */
+  static List<Unclaimed> unclaimed(
+      Stream<StreamRow> rows, List<Name> known, BiPredicate<String, StreamRow> counts) {
     Map<String, Unclaimed> byReader = new TreeMap<>();
-    table
-        .streams("", "")
-        .limit(MAX_SEARCHED)
-        .forEach(
-            row -> {
-              for (StreamRow.Reader reader : row.readers()) {
-                String name = reader.name();
-                if (isBehind(name, row)
-                    && now.judge(name, row) != Cutoff.Work.DEFERRED
-                    && known.stream().noneMatch(pool -> pool.has(name, row.name()))) {
-                  byReader.merge(name, new Unclaimed(name, folderOf(row.name()), 1), Listings::sum);
-                }
-              }
-            });
+    rows.forEach(
+        row -> {
+          for (StreamRow.Reader reader : row.readers()) {
+            String name = reader.name();
+            if (counts.test(name, row)
+                && known.stream().noneMatch(pool -> pool.has(name, row.name()))) {
+              byReader.merge(name, new Unclaimed(name, folderOf(row.name()), 1), Listings::sum);
+            }
+          }
+        });
     return byReader.values().stream().limit(MAX_READERS).toList();
   }
 

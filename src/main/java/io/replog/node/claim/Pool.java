@@ -40,6 +40,7 @@ final class Pool {
   final String reader;
   final String prefix;
   final WorkQueue queue;
+  final Suspects suspects = new Suspects();
   Backlog backlog;
   Timetable timetable;
 
@@ -55,7 +56,7 @@ final class Pool {
       new TreeSet<>(Comparator.comparingLong((Ticket ticket) -> ticket.number));
 
   /** The streams that a lease or a pause keeps from claims. */
-  final Set<String> held = new HashSet<>();
+  private final Set<String> held = new HashSet<>();
 
   /** The requests that wait for the first scan. */
   final List<Consumer<PoolView.Outcome>> viewers = new ArrayList<>();
@@ -73,6 +74,12 @@ final class Pool {
   private final TreeSet<Ticket> overdue = new TreeSet<>(waiting.comparator());
 
   private final Set<String> running = new HashSet<>();
+
+  /** The streams whose lease {@link Lease#isActive}. */
+  private final Set<String> active = new HashSet<>();
+
+  /** The last lease that has begun as the only one, until another begins. */
+  private @Nullable Lease onlyLease;
 
   /** In the order of their first failures. */
   private final LinkedHashMap<String, Lease> failing = new LinkedHashMap<>();
@@ -113,6 +120,13 @@ final class Pool {
     backlog = new Backlog(reader, timetable::cutoff, limits.queueBytes() / limits.queues());
   }
 
+  /** Ends the pool's listing, and its count of dropped appends. */
+  void forget() {
+    isClaimed = false;
+    dropped = 0;
+    publish();
+  }
+
   PoolView.Name name() {
     return new PoolView.Name(reader, prefix);
   }
@@ -124,10 +138,35 @@ final class Pool {
 
   /** Returns the oldest claim that needs only a confirmation to go on, or null. */
   @Nullable Ticket next() {
-    if (queue.size() > 0) {
+    if (available() > 0) {
       return waiting.isEmpty() ? null : waiting.getFirst();
     }
     return queue.isDrained() && !overdue.isEmpty() ? overdue.getFirst() : null;
+  }
+
+  /** Returns how many streams a claim can try now. */
+  int available() {
+    return queue.size() + (suspects.isFirstDue() ? 1 : 0);
+  }
+
+  /** Returns the stream whose turn it is. One must be {@link #available}. */
+  String takeNext() {
+    return suspects.isFirstDue() ? suspects.first() : queue.takeFirst();
+  }
+
+  /** Returns the streams with work that a scan must leave out of the queue. */
+  Set<String> unavailable() {
+    Set<String> names = new HashSet<>(held);
+    names.addAll(suspects.waiting());
+    return names;
+  }
+
+  /** Learns that a claim of this pool has started a lease. */
+  void onStarted(Lease lease) {
+    if (running.size() == 1) {
+      onlyLease = lease;
+      lease.isOnlyLease = true;
+    }
   }
 
   void beginWaiting(Ticket ticket, boolean isOverdue) {
@@ -175,6 +214,14 @@ final class Pool {
     if (lease.reader.equals(reader) && lease.name.startsWith(prefix)) {
       mark(held, lease.name, lease.blocksClaims());
       mark(running, lease.name, lease.state == Lease.State.RUNNING);
+      if (lease.isActive() ? active.add(lease.name) : active.remove(lease.name)) {
+        queue.countRunning(lease.name, lease.isActive() ? 1 : -1);
+      }
+      if (onlyLease != null && running.size() > 1) {
+        onlyLease.isOnlyLease = false;
+        onlyLease = null;
+      }
+      suspects.onChange(lease);
       mark(failingInMemory, lease.name, lease.isFailing() && lease.stored.attempts() == 0);
       if (lease.isFailing()) {
         failing.put(lease.name, lease);
@@ -289,7 +336,7 @@ final class Pool {
         state,
         lease.job.attempts() + (isRunning ? 1 : 0),
         !hasFailed ? null : lease.error.isEmpty() ? NO_ERROR : lease.error,
-        lease.job.failedAloneUntil() > 0,
+        lease.hasFailedAlone(),
         NANOSECONDS.toMillis(now - Math.min(backlog.sinceNanos(row.name(), now), lease.firstNanos)),
         retryInMillis);
   }

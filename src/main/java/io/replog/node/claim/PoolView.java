@@ -1,6 +1,7 @@
 package io.replog.node.claim;
 
 import io.replog.core.stream.Offset;
+import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRow;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +11,8 @@ public final class PoolView {
   private PoolView() {}
 
   /** The answer to {@link Claims#view}, {@link Claims#list} or {@link Claims#forget}. */
-  public sealed interface Outcome permits Details, Listing, Forgotten, InUse, Claim.Refusal {}
+  public sealed interface Outcome
+      permits Details, Listing, Forgotten, InUse, HasWaits, NotCleared, Claim.Refusal {}
 
   /** What identifies a pool. */
   public record Name(String reader, String prefix) {
@@ -24,6 +26,12 @@ public final class PoolView {
 
   /** The master keeps the pool, because so many of its workers have a lease or wait for one. */
   public record InUse(int workers) implements Outcome {}
+
+  /** The master keeps the pool, because so many of its jobs are deferred or parked. */
+  public record HasWaits(long jobs) implements Outcome {}
+
+  /** The master keeps the pool, because it could not clear the attempts in this stream. */
+  public record NotCleared(String stream, StreamOutcome why) implements Outcome {}
 
   /**
    * Selects the streams of a view, which then come in the order of their names.
@@ -62,7 +70,7 @@ public final class PoolView {
    * @param queued streams that a claim could get now
    * @param failing streams whose last attempt has failed, also while a worker tries again
    * @param dropped the unfinished appends that an expiry, a deletion, a cap or a cut has taken
-   *     since this master has known the pool
+   *     since this master has known the pool, or has been told to forget it
    */
   public record Totals(
       String reader,

@@ -12,7 +12,6 @@ import java.util.Iterator;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -30,7 +29,10 @@ final class Pools implements Iterable<Pool> {
   /** A pool keeps its place against new pools for so long after a claim. */
   private static final Duration PROTECTED = Duration.ofMinutes(5);
 
-  /** So long after a claim, the gauges still show a pool whose workers are all dead. */
+  /**
+   * So long after a claim, the gauges still show a pool whose workers are all dead. With a parked
+   * job, they show it for good.
+   */
   private static final Duration LISTED = Duration.ofDays(1);
 
   /** So long after a view, the next one needs no scan. */
@@ -141,17 +143,19 @@ final class Pools implements Iterable<Pool> {
         .toList();
   }
 
-  /**
-   * Stops listing a pool until its next claim. Positions, pauses and attempts stay. The pool may be
-   * unknown, as after a takeover.
-   */
-  PoolView.Outcome forget(PoolView.Name name) {
+  /** Returns the number of a listed pool's open claims and running leases. */
+  int workers(PoolView.Name name) {
+    return pools.stream()
+        .filter(pool -> pool.isClaimed && pool.name().equals(name))
+        .mapToInt(Pool::workers)
+        .sum();
+  }
+
+  /** Stops listing a pool until its next claim. The pool may be unknown, as after a takeover. */
+  void forget(PoolView.Name name) {
     for (Pool pool : pools) {
-      if (pool.isClaimed && pool.name().equals(name)) {
-        if (pool.workers() > 0) {
-          return new PoolView.InUse(pool.workers());
-        }
-        pool.isClaimed = false;
+      if (pool.name().equals(name)) {
+        pool.forget();
       }
     }
     forgotten.remove(name);
@@ -159,17 +163,18 @@ final class Pools implements Iterable<Pool> {
     if (forgotten.size() > limits.queues()) {
       forgotten.removeFirst();
     }
-    return new PoolView.Forgotten();
   }
 
   List<PoolView.Name> forgotten() {
     return List.copyOf(forgotten);
   }
 
+  List<PoolView.Name> claimed() {
+    return pools.stream().filter(pool -> pool.isClaimed).map(Pool::name).toList();
+  }
+
   List<PoolView.Name> claimedOrForgotten() {
-    return Stream.concat(
-            pools.stream().filter(pool -> pool.isClaimed).map(Pool::name), forgotten.stream())
-        .toList();
+    return Stream.concat(claimed().stream(), forgotten.stream()).toList();
   }
 
   Claim.TooMany tooMany() {
@@ -284,7 +289,7 @@ final class Pools implements Iterable<Pool> {
   private void upkeep() {
     isUpkeepDue = false;
     for (Pool pool : pools) {
-      pool.isClaimed = !isUnclaimedFor(pool, LISTED);
+      pool.isClaimed &= !isUnclaimedFor(pool, LISTED) || pool.backlog.counts().parked > 0;
       if (isUnclaimedFor(pool, PROTECTED)) {
         pool.queue.shrink();
       }
@@ -346,7 +351,7 @@ final class Pools implements Iterable<Pool> {
         scans.add(pool.backlog.beginScan(node.streams()::row, loop.nanoTime()));
       }
       if (needsQueue(pool)) {
-        scans.add(pool.queue.beginScan(Set.copyOf(pool.held)));
+        scans.add(pool.queue.beginScan(pool.unavailable()));
       }
       if (pool.timetable.needsScan(loop.currentTimeMillis())) {
         scans.add(pool.timetable.beginScan(node.streams()::row));

@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The streams under a prefix that have work for a reader, each once, in the order of their turns.
- * The groups take turns, and so do the streams of a group. A group is the part of a name after the
- * prefix, up to the next slash; names without such a slash form one group.
+ * The group with the fewest running jobs comes first. Equal groups take turns, and so do the
+ * streams of a group. A group is the part of a name after the prefix, up to the next slash; names
+ * without such a slash form one group.
  *
  * <p>The queue is only a hint: the table decides. When it is full, the largest group gives up its
  * last names. Such a group takes no names until it is empty, and a scan of the table then fills it
@@ -53,6 +54,9 @@ final class WorkQueue {
 
   /** The groups of which the table has more streams with work than the queue. */
   private final Set<String> lacking = new HashSet<>();
+
+  /** For each group that has any, the number of jobs that run or are about to. */
+  private final Map<String, Integer> running = new HashMap<>();
 
   /** The group that was the largest when it last got a name. */
   private String largest = "";
@@ -109,6 +113,11 @@ final class WorkQueue {
     }
   }
 
+  /** Counts a job that begins (1) or ends (-1) in a stream. */
+  void countRunning(String name, int change) {
+    running.merge(groupOf(name), change, (jobs, _) -> jobs + change == 0 ? null : jobs + change);
+  }
+
   /** Gives a stream of the queue the next turn. */
   void moveToFront(String name) {
     String group = groupOf(name);
@@ -120,9 +129,10 @@ final class WorkQueue {
   }
 
   String takeFirst() {
-    var first = groups.firstEntry();
-    groups.putLast(first.getKey(), first.getValue());
-    String name = first.getValue().getFirst();
+    String group = leastBusyGroup();
+    LinkedHashSet<String> names = requireNonNull(groups.get(group));
+    groups.putLast(group, names);
+    String name = names.getFirst();
     remove(name);
     takenSinceScan++;
     return name;
@@ -275,6 +285,21 @@ final class WorkQueue {
     private boolean isBefore(Place place, @Nullable Place limit) {
       return limit == null || order.compare(place, limit) < 0;
     }
+  }
+
+  /** Looks at no more groups than have a running job, and one. */
+  private String leastBusyGroup() {
+    String least = "";
+    int fewest = Integer.MAX_VALUE;
+    for (var next = groups.keySet().iterator(); fewest > 0 && next.hasNext(); ) {
+      String group = next.next();
+      int jobs = running.getOrDefault(group, 0);
+      if (jobs < fewest) {
+        least = group;
+        fewest = jobs;
+      }
+    }
+    return least;
   }
 
   private void noteLack(String group) {

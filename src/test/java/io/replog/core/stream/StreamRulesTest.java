@@ -454,7 +454,7 @@ class StreamRulesTest {
   @Test
   void aJobsStateOutlastsAStateEntryAndEndsWithAnyPosition() {
     send("s", put("a"));
-    JobState job = JobState.NONE.byLease(3, 4).deferred(5000, 1).failed(1, true).paused(9000);
+    JobState job = JobState.NONE.byLease(3, 4).deferred(5000, 1).expired(1, true).paused(9000);
     send("s", new StreamRequest.StoreJob("r, ü", rows.get("s").id(), 0, _ -> job));
     send("s", new StreamRequest.SetLifetime(60L, null, null)); // writes the whole row
     assertThat(rows.get("s").job("r, ü")).isEqualTo(job);

@@ -1,6 +1,7 @@
 package io.replog.http.admin;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -15,6 +16,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class ClaimMetricsTest {
   private static final String POOL = "/v1/pools/shipper?prefix=orders/";
+  private static final String RETRY = "{\"action\":\"retry\",\"from\":\"-1\"}";
 
   @AutoClose private final Api api = Api.start();
   private final ScriptedStreams streams = new ScriptedStreams(api.node);
@@ -42,10 +44,24 @@ class ClaimMetricsTest {
         .contains(series("deferred_streams", 1), series("parked_streams", 0))
         .contains(series("dropped_appends_total", 2));
 
+    api.post("/v1/leases/shipper/orders/7", RETRY);
     assertThat(api.delete(POOL).status()).isEqualTo(204);
     assertThat(scrape())
         .as("a forgotten pool")
-        .contains(series("deferred_streams", 0), series("dropped_appends_total", 2));
+        .contains(series("deferred_streams", 0), series("parked_streams", 0));
+    api.post("/v1/claims/shipper?prefix=orders/&wait=0", "");
+    assertThat(scrape()).as("after its next claim").contains(series("dropped_appends_total", 0));
+  }
+
+  @Test
+  void aMasterThatKnowsNoPoolReportsAParkedJobUntilItsRetry() {
+    endLease("orders/8", "\"action\":\"park\"");
+    streams.reset(); // drops the pools, as a takeover does
+    await().until(() -> scrape().contains(series("parked_streams", 1)));
+    assertThat(scrape()).doesNotContain("replog_pool_backlog_streams{");
+
+    api.post("/v1/leases/shipper/orders/8", RETRY);
+    await().until(() -> scrape().contains(series("parked_streams", 0)));
   }
 
   /** Creates a stream with two appends, claims it, and ends the lease with these members. */

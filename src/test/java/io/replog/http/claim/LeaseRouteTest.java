@@ -16,6 +16,7 @@ import io.replog.http.harness.FakeNode;
 import io.replog.http.harness.ScriptedStreams;
 import io.replog.node.api.ClusterView;
 import io.replog.node.api.MasterApi;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import org.assertj.core.api.MapAssert;
@@ -157,6 +158,60 @@ class LeaseRouteTest {
   }
 
   @Test
+  void aSkipLeavesTheFirstAppendOfAParkedPageUntilOneHasFailedAlone() {
+    String book = streams.append("orders/7", "\"book\"");
+    String bad = streams.append("orders/7", "\"bad\"");
+    streams.append("orders/7", "\"lamp\"");
+    act("park", claim(), "");
+    first().contains(entry("state", "parked"), entry("failedAlone", false));
+    assertThat(at("skip", "-1").body()).contains("409", "retry a parked job", "--force");
+
+    at("retry", "-1");
+    assertThat(claim().json()).containsEntry("next", book);
+    streams.store("orders/7", "shipper", book);
+    act("park", claim(), "");
+    assertThat(at("skip", book).json()).containsEntry("next", bad);
+  }
+
+  @Test
+  void aSkipLeavesTheFirstAppendOfAWokenJobThatHasFailedWithItsNews() {
+    streams.append("orders/7", "\"placed\"");
+    act("defer", claim(), ",\"delayMs\":3600000,\"wakeOnAppend\":true");
+    streams.append("orders/7", "\"bad\"");
+    act("fail", claim(), "");
+
+    first().containsEntry("failedAlone", false);
+    assertThat(at("skip", "-1").body()).contains("409", "has not failed alone");
+  }
+
+  @Test
+  void aPageHasOneAppendByDefault() {
+    streams.append("orders/7", "\"book\"");
+    streams.append("orders/7", "\"lamp\"");
+    assertThat(api.post("/v1/claims/shipper?prefix=orders/&wait=0", "").json())
+        .containsEntry("messages", List.of("book"));
+  }
+
+  @Test
+  void theAttemptsOfAnAppendThatACapHasTakenDoNotCountForTheNextOne() {
+    for (Caps caps : List.of(new Caps(1, 0, 0), new Caps(0, 1, 0))) {
+      streams.delete("orders/7");
+      streams.create("orders/7", new StreamSettings("text/plain", null, null, false, null, caps));
+      List<Object> attempts = new ArrayList<>();
+      for (String text : List.of("a", "b", "c", "", "")) {
+        if (!text.isEmpty()) {
+          streams.append("orders/7", text);
+        }
+        Answer page = api.post("/v1/claims/shipper?prefix=orders/&wait=0&maxAttempts=3", "");
+        attempts.add(page.json().get("attempt"));
+        act("fail", page, ",\"pauseMs\":0");
+      }
+      assertThat(attempts).as("%s", caps).containsExactly(1, 1, 1, 2, 3);
+      first().containsEntry("state", "parked");
+    }
+  }
+
+  @Test
   void aSecondSkipLeavesTheGoodLastAppend() {
     String bad = streams.append("orders/7", "\"bad\"");
     act("fail", claim(), "");
@@ -272,10 +327,13 @@ class LeaseRouteTest {
     Answer page = claim();
     assertThat(api.get("/v1/pools").body()).contains("\"running\":1", "\"unclaimed\":[]");
     assertThat(api.delete(POOL).body()).contains("409", "still has workers (1)");
-    act("fail", page, ",\"pauseMs\":0");
+    act("park", page, "");
+    assertThat(api.delete(POOL).body()).contains("409", "deferred or parked jobs (1)");
+    at("retry", book);
+    act("fail", claim(), "");
     assertForgets();
 
-    assertThat(claim().json()).contains(entry("messages", List.of("lamp")), entry("attempt", 2));
+    assertThat(claim().json()).contains(entry("messages", List.of("lamp")), entry("attempt", 1));
     assertThat(api.get("/prometheus").body()).containsPattern("replog_pool_backlog_streams\\S* 1");
     assertThat(api.delete("/v1/pools/shipper").body()).contains("400", "is required");
   }
@@ -317,7 +375,7 @@ class LeaseRouteTest {
   }
 
   private Answer claim() {
-    return api.post("/v1/claims/shipper?prefix=orders/&wait=0&lease=3600000", "");
+    return api.post("/v1/claims/shipper?prefix=orders/&wait=0&lease=3600000&limit=100", "");
   }
 
   private Answer act(String action, Answer page, String more) {

@@ -129,6 +129,6 @@ class FloorsTest {
   }
 
   private Api.Answer claim(String reader) {
-    return api.post("/v1/claims/" + reader + "?prefix=s&wait=0", "{}");
+    return api.post("/v1/claims/" + reader + "?prefix=s&wait=0&limit=100", "{}");
   }
 }

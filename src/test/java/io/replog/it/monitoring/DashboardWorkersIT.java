@@ -3,7 +3,6 @@ package io.replog.it.monitoring;
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import com.microsoft.playwright.APIResponse;
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
@@ -206,16 +205,6 @@ class DashboardWorkersIT {
     assertThat(state).hasText("! 2 appends dropped");
     assertThat(page.locator("#behind")).containsText("No other append waits.");
     assertThat(header).not().containsText(Pattern.compile("parked|deferred"));
-
-    answerAsTheLastVersion();
-    assertThat(state).hasText("✓ up to date");
-    write("hooks/old", "\"old\"");
-    failOnce("caller", "hooks/", "no answer");
-    choose("hooks/old");
-    assertThat(page.waitForRequest("**/v1/leases/**", () -> confirm("#retry")).postData())
-        .doesNotContain("onlyFailed");
-    assertThat(page.locator("#job-result")).containsText("Retried.");
-    finish("caller", "hooks/");
   }
 
   @Test
@@ -320,17 +309,6 @@ class DashboardWorkersIT {
       Chromium.closeWindow(page);
     }
     page = chromium.open(node.resolve("/" + query), 1280, ColorScheme.LIGHT);
-  }
-
-  /** Takes the counts that a master of 0.12.0 lacks out of the page's responses. */
-  private void answerAsTheLastVersion() {
-    page.route(
-        Pattern.compile("/v1/pools"),
-        route -> {
-          APIResponse response = route.fetch();
-          String body = response.text().replaceAll("\"(deferred|parked|dropped)\":\\d+,", "");
-          route.fulfill(new Route.FulfillOptions().setResponse(response).setBody(body));
-        });
   }
 
   private void choose(String stream) {

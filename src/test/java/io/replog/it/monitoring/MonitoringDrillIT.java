@@ -423,7 +423,7 @@ class MonitoringDrillIT {
 
   /** Claims a page and finishes it. A lease that ran out would be an incident. */
   private static int shipOrders(NodeApi node) {
-    Answer claim = node.post("/v1/claims/shipper?prefix=orders&wait=0", "");
+    Answer claim = node.post("/v1/claims/shipper?prefix=orders&wait=0&limit=100", "");
     if (claim.status() != 200) {
       return claim.status();
     }

@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Derives the leases of each master from its answers and from the failures in its table, and checks
@@ -42,6 +43,9 @@ final class ClaimLeaseModel {
     boolean isRenewed;
     boolean hasFailedAlone;
 
+    /** The prefix of the claim; null for an adopted lease. */
+    @Nullable String prefix;
+
     /** The earliest end of the lease. */
     long untilNanos;
   }
@@ -57,7 +61,7 @@ final class ClaimLeaseModel {
   /** The jobs whose worker has sent {@code fail}. Any other job fails only when its lease ends. */
   private final Set<Job> reported = new HashSet<>();
 
-  void leased(SimNode master, Job job) {
+  void leased(SimNode master, Job job, String prefix) {
     byLease.put(String.join("-", List.of(job.id().split("-", 3)).subList(0, 2)), job);
     Newest last = newest.get(place(master, job));
     if (last != null && now(master) < last.untilNanos) {
@@ -69,11 +73,34 @@ final class ClaimLeaseModel {
         && !job.isSingle()) {
       throw new Violation("C9", "%s leases %s after a failure".formatted(master.id(), job));
     }
-    int failures = begin(master, job).failures;
+    checkSuspects(master, job, prefix);
+    Newest lease = begin(master, job);
+    lease.prefix = prefix;
+    int failures = lease.failures;
     if (job.attempt() != failures + 1) {
       throw new Violation(
           "C3", "%s leases %s after %d failures".formatted(master.id(), job, failures));
     }
+  }
+
+  /** A job whose lease has run out twice runs beside no other whose lease has run out. */
+  private void checkSuspects(SimNode master, Job job, String prefix) {
+    long expiries = stored(master, job.key()).expiries();
+    newest.forEach(
+        (place, other) -> {
+          if (expiries > 0
+              && place.equals(place(master, other.job))
+              && other.job.key().reader().equals(job.key().reader())
+              && prefix.equals(other.prefix)
+              && now(master) < other.untilNanos) {
+            long ofOther = stored(master, other.job.key()).expiries();
+            if (ofOther > 0 && Math.max(expiries, ofOther) > 1) {
+              throw new Violation(
+                  "C11",
+                  "%s leases %s beside the suspect %s".formatted(master.id(), job, other.job));
+            }
+          }
+        });
   }
 
   /** Takes note of a 204. Returns whether the master has adopted the lease for it. */
@@ -110,6 +137,10 @@ final class ClaimLeaseModel {
     Job job = byLease.get("%x-%x".formatted(state.leaseEpoch(), state.leaseSerial()));
     if (job == null || job.isSingle()) { // a worker may have withdrawn its claim too late
       failedAlone.add(new Position(key, row(master, key).position(key.reader()).n()));
+    }
+    if (job != null && !reported.contains(job) && state.expiries() == 0) {
+      throw new Violation(
+          "C11", "%s does not note that %s has run out".formatted(master.id(), job));
     }
     Place place = new Place(master.node(), master.activeEpoch(), key);
     Newest lease = newest.remove(place);
@@ -194,6 +225,7 @@ final class ClaimLeaseModel {
       lease.hasFailedAlone = lease.job.isSingle();
     }
     lease.job = job;
+    lease.prefix = null;
     lease.isRunning = true;
     lease.isRenewed = false;
     lease.untilNanos = now(master) + job.length().toNanos();

@@ -95,6 +95,7 @@ public final class ClaimRun {
       }
       checkProgress();
       checkQuietPools();
+      checkThatAForgottenPoolKeepsNoAttempts();
       if (limits.equals(ClaimLimits.DEFAULT)) { // the tiny limits have no room for a further pool
         checkThatClaimsWriteNothing();
       }
@@ -177,6 +178,23 @@ public final class ClaimRun {
     for (PoolView.Outcome view : views) {
       ClaimInvariants.viewed(master, (PoolView.Details) view);
       leases.checkQuiet(master, ((PoolView.Details) view).totals());
+    }
+  }
+
+  private void checkThatAForgottenPoolKeepsNoAttempts() {
+    SimNode master = scenario.active();
+    PoolView.Outcome outcome =
+        scenario.answer(done -> claims(master).forget(new PoolView.Name("biller", "o/"), done));
+    List<StreamRow> inWork =
+        master
+            .node()
+            .streams()
+            .snapshot()
+            .rows()
+            .filter(row -> row.job("biller").isInWork())
+            .toList();
+    if (!(outcome instanceof PoolView.Forgotten) || !inWork.isEmpty()) {
+      throw new Violation("C10", "after %s, these have attempts: %s".formatted(outcome, inWork));
     }
   }
 
@@ -324,7 +342,7 @@ public final class ClaimRun {
                     grant.lease(),
                     claim.lease(),
                     grant.attempt());
-            leases.leased(master, job);
+            leases.leased(master, job, prefix);
             met.addAll(List.of(master.id(), key.name(), "attempt " + grant.attempt()));
             handle(job, page);
           }

@@ -246,6 +246,7 @@ public final class JobClients {
     clock.trace().note("a worker gets " + job);
     afterTurn();
     invariants.onGranted(job, claimedNanos, LEASE.toNanos());
+    invariants.onBegun(job, clock.nowNanos());
     int grants = invariants.grantsAt(job);
     run(job, grants, grant.length(), isFinishing || random.nextInt(5) > 0 ? 0 : random.nextInt(20));
   }

@@ -6,8 +6,10 @@ import io.replog.sim.harness.Violation;
 import io.replog.sim.seeds.Hazard;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -39,6 +41,11 @@ public final class JobInvariants {
       int attempt) {
     long epoch() {
       return Long.parseLong(lease.split("-", 2)[0], 16);
+    }
+
+    /** Returns the lease's epoch and serial, as an entry has them. */
+    String writer() {
+      return epoch() + "," + Long.parseLong(lease.split("-", 3)[1], 16);
     }
   }
 
@@ -84,6 +91,9 @@ public final class JobInvariants {
 
   private final Map<String, Long> counts;
   private final Map<String, Life> lives = new TreeMap<>();
+
+  /** The leases that have run beside another, each as its epoch and its serial. */
+  private final Set<String> accompanied = new HashSet<>();
 
   JobInvariants(Map<String, Long> counts) {
     this.counts = counts;
@@ -137,6 +147,21 @@ public final class JobInvariants {
     }
     count(job.attempt() > 1 ? "repeated job" : "job");
     life.running.put(job, claimedNanos + lengthNanos);
+  }
+
+  /** Notes the leases that certainly still run while a job begins. */
+  void onBegun(Job job, long nowNanos) {
+    for (Life life : lives.values()) {
+      life.running.forEach(
+          (other, untilNanos) -> {
+            if (!other.name().equals(job.name())
+                && other.epoch() == job.epoch()
+                && other.from() == life.position
+                && nowNanos < untilNanos) {
+              accompanied.addAll(List.of(job.writer(), other.writer()));
+            }
+          });
+    }
   }
 
   void onRenewed(Job job, long sentNanos, long lengthNanos) {
@@ -211,6 +236,9 @@ public final class JobInvariants {
       throw new Violation("J3", text + " changes the job, which had the attempts " + at.attempts);
     } else if (attempts > at.grants + 1) { // a worker may have missed the answer to its claim
       throw new Violation("J3", text + " has more attempts than the leases " + at.grants);
+    }
+    if (job[4].equals("3") && job[6].equals("1") && accompanied.contains(job[8] + "," + job[9])) {
+      throw new Violation("J8", text + " parks a job whose lease has run out once, beside others");
     }
     life.position = position;
     life.isInWork = isInWork;

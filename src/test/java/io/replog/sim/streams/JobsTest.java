@@ -3,6 +3,7 @@ package io.replog.sim.streams;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.replog.core.stream.JobState;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
@@ -17,10 +18,13 @@ import io.replog.sim.harness.SimNode;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Jobs that wait, give up and take turns, in simulated time. */
 class JobsTest {
@@ -37,6 +41,11 @@ class JobsTest {
   private Claims claims;
   private int maxAttempts;
   private int scans;
+  private Claim.Pages pages =
+      (row, _, width) -> {
+        widths.add(width);
+        return completedFuture(new Claim.Extent(row.end(), false));
+      };
 
   @Test
   void aDeferralAndTheAttemptsOutlastATakeover() {
@@ -80,6 +89,177 @@ class JobsTest {
     assertThat(act("o/a", new LeaseAction.Retry(Offset.BEGINNING, true))).isEqualTo(DONE);
     scenario.pass(Duration.ofSeconds(1));
     assertThat(jobs).extracting(Job::attempt).containsExactly(1, 2, 1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3})
+  void ofSixteenJobsThatDieWithTheirWorkerOnlyTheGuiltyOneStays(int limit) {
+    maxAttempts = limit;
+    begin();
+    createAll(16);
+    for (int restart = 0; restart < 5; restart++) {
+      workUntilKilledBy("o/flood/7");
+      if (restart == 1) {
+        takeOver();
+      }
+    }
+
+    assertThat(totals())
+        .extracting("streams", "parked")
+        .isEqualTo(limit == 0 ? List.of(1L, 0L) : List.of(0L, 1L));
+    assertThat(row("o/flood/7").job("reader").attempts()).isEqualTo(List.of(5, 2, 2, 3).get(limit));
+  }
+
+  @Test
+  void aJobAtItsLastAttemptRunsApartFromOneWhoseLeaseHasRunOutOnlyOnce() {
+    maxAttempts = 3;
+    begin();
+    create("o/flaky", null);
+    fail(next());
+    fail(next());
+    create("o/fatal", null);
+    for (int restart = 0; restart < 4; restart++) {
+      workUntilKilledBy("o/fatal");
+    }
+
+    assertThat(totals()).extracting("streams", "parked").containsExactly(0L, 1L);
+    assertThat(row("o/fatal").job("reader").hold()).isEqualTo(JobState.Hold.PARKED);
+  }
+
+  @Test
+  void aJobThatHasRunAloneIsParkedWhenItsOnlyLeaseRunsOut() {
+    maxAttempts = 1;
+    begin();
+    create("o/fatal", null);
+    workUntilKilledBy("o/fatal");
+    assertThat(totals().parked()).isOne();
+  }
+
+  /** Finishes up to 16 jobs at a time, until the fatal one is among them. Their leases run out. */
+  private void workUntilKilledBy(String fatal) {
+    Claim claim = new Claim("reader", "o/", Duration.ofSeconds(5), 16, maxAttempts, pages);
+    while (scenario.<Claim.Outcome>answer(done -> claims.claim(claim, done).endWait())
+            instanceof Claim.Leased(List<Claim.Grant> grants, _)
+        && grants.stream().noneMatch(grant -> grant.name().equals(fatal))) {
+      grants.forEach(grant -> finish(grant.name()));
+    }
+    scenario.pass(Duration.ofSeconds(6));
+  }
+
+  @Test
+  void aDamagedPageIsParkedAfterItsLastAttempt() {
+    maxAttempts = 2;
+    pages = (_, _, _) -> completedFuture(new Claim.Extent(null, false));
+    begin();
+    create("o/a", null);
+    fail(next());
+    fail(next());
+    assertThat(totals().parked()).isOne();
+  }
+
+  @Test
+  void theGroupWithTheFewestRunningJobsGetsTheNextClaim() {
+    begin();
+    createAll(10);
+    IntStream.range(0, 3).forEach(_ -> next());
+    IntStream.range(0, 5).forEach(i -> create("o/quick/" + i, null));
+
+    for (int i = 0; i < 5; i++) {
+      Job job = next();
+      assertThat(job.name()).isEqualTo("o/quick/" + i);
+      finish(job);
+    }
+  }
+
+  /** The epochs are those of a later master, and of the master that gives the lease. */
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 50})
+  void aNewMasterAdoptsTheLeaseOfAJobThatAnotherClusterHasDeferred(int epochsAhead) {
+    begin();
+    create("o/a", null);
+    JobState imported =
+        JobState.NONE.byLease(master.activeEpoch() + epochsAhead, 1L << 40).deferred(1, 0);
+    var store = new StreamRequest.StoreJob("reader", row("o/a").id(), 0, _ -> imported);
+    write(new StreamRequest("o/a", store, null, null));
+    Job job = next();
+
+    takeOver();
+    assertThat(act(job, LeaseAction.Renew::new)).isEqualTo(DONE);
+
+    act(job, LeaseAction.Release::new);
+    fail(next());
+    claims =
+        new Claims(master.node(), master.loop(), master.reads().index(), Runnable::run, limits);
+    assertThat(act(job, LeaseAction.Renew::new))
+        .as("once a later lease has ended")
+        .isInstanceOf(LeaseAction.Rejected.class);
+  }
+
+  @Test
+  void theStreamsOfAForgottenPoolReachTheirTtlWhateverHasFailed() {
+    begin();
+    create("o/a", 20L);
+    create("o/full", 20L);
+    for (int i = 0; i < StreamRequest.StoreReader.MAX_READERS; i++) {
+      var position = new StreamRequest.StoreReader("other" + i, Offset.BEGINNING, null);
+      write(new StreamRequest("o/full", position, null, null));
+    }
+    for (int i = 0; i < 2; i++) {
+      act(next(), lease -> new LeaseAction.Fail(lease, "no item", HOUR));
+    }
+
+    assertThat(forget("o/")).isEqualTo(new PoolView.Forgotten());
+    scenario.pass(Duration.ofMinutes(1));
+    assertThat(row("o/a")).isNull();
+    assertThat(row("o/full")).isNull();
+  }
+
+  @Test
+  void aPoolWithAWaitIsNotForgottenAndNoOtherPoolClearsItsAttempts() {
+    begin();
+    createAll(3);
+    deferForAnHour(next(), false);
+    act(next(), lease -> new LeaseAction.Park(lease, "no item"));
+    fail(next());
+
+    assertThat(forget("o/")).isEqualTo(new PoolView.HasWaits(2));
+    assertThat(forget("o")).isEqualTo(new PoolView.Forgotten());
+    assertThat(claims.totals())
+        .singleElement()
+        .extracting("failing", "deferred", "parked")
+        .containsExactly(1L, 1L, 1L);
+  }
+
+  @Test
+  void aParkedJobIsReportedForDaysWithoutWorkersAndAfterATakeover() {
+    begin();
+    create("o/a", null);
+    act(next(), lease -> new LeaseAction.Park(lease, "no item"));
+    scenario.cluster().nodes().forEach(SimNode::pause); // a day of heartbeats would take long
+    scenario.pass(Duration.ofHours(25));
+    scenario.cluster().nodes().forEach(SimNode::resume);
+    scenario.pass(Duration.ofSeconds(30));
+    assertThat(claims.totals()).extracting(PoolView.Totals::parked).containsExactly(1L);
+
+    takeOver();
+    var pool = new PoolView.Name("reader", "o/");
+    assertThat(parkedWithoutPool()).isEqualTo(Map.of(pool, 1L));
+    scans = 0;
+    assertThat(parkedWithoutPool()).isEqualTo(Map.of(pool, 1L));
+    assertThat(scans).isZero();
+
+    act("o/a", new LeaseAction.Retry(Offset.BEGINNING, true));
+    assertThat(parkedWithoutPool()).isEqualTo(Map.of(pool, 0L));
+  }
+
+  private Map<PoolView.Name, Long> parkedWithoutPool() {
+    var _ = claims.parkedWithoutPool();
+    scenario.pass(Duration.ofSeconds(1));
+    return claims.parkedWithoutPool();
+  }
+
+  private PoolView.Outcome forget(String prefix) {
+    return scenario.answer(done -> claims.forget(new PoolView.Name("reader", prefix), done));
   }
 
   @Test
@@ -300,8 +480,12 @@ class JobsTest {
   }
 
   private void finish(Job job) {
-    var position = new StreamRequest.StoreReader("reader", row(job.name()).end(), null);
-    write(new StreamRequest(job.name(), position, null, null));
+    finish(job.name());
+  }
+
+  private void finish(String name) {
+    var position = new StreamRequest.StoreReader("reader", row(name).end(), null);
+    write(new StreamRequest(name, position, null, null));
   }
 
   private void write(StreamRequest request) {
@@ -350,11 +534,6 @@ class JobsTest {
   }
 
   private Claims.Ticket claim(Duration lease) {
-    Claim.Pages pages =
-        (row, _, width) -> {
-          widths.add(width);
-          return completedFuture(new Claim.Extent(row.end(), false));
-        };
     Claims.Ticket ticket =
         claims.claim(
             new Claim("reader", "o/", lease, 1, maxAttempts, pages),

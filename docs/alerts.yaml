@@ -346,8 +346,8 @@ groups:
           description: The reader {{ $labels.reader }} has had failing streams for 10 minutes. replog pool show names them and their errors.
           runbook: docs/use/workers.md#see-what-is-stuck
       - alert: ReplogJobsParked
-        # A takeover ends no parking, but the new master lacks the gauge until a worker claims. So the alert keeps the last value.
-        expr: last_over_time((max by (reader, prefix) (replog_pool_parked_streams))[1d:1m]) > 0
+        # A takeover ends no parking, but the gauge is missing until the new master has counted the jobs. So the alert keeps the last value.
+        expr: last_over_time((max by (reader, prefix) (replog_pool_parked_streams))[1h:1m]) > 0
         for: 1m
         labels:
           severity: warning
@@ -356,11 +356,12 @@ groups:
           description: The reader {{ $labels.reader }} has parked jobs. Each holds back its stream until you retry or skip it.
           runbook: docs/operate/troubleshooting.md#jobs-are-parked
       - alert: ReplogJobsDropped
-        # The counter begins anew at a takeover, and can be above 0 at its first scrape, which increase() does not see.
+        # The counter begins anew at a takeover, and can be above 0 at its first scrape, which increase() does not see. Such a count is new only if Prometheus has scraped the node without it.
         expr: |
           max by (reader, prefix) (
             increase(replog_pool_dropped_appends_total[1h]) > 0
             or last_over_time(replog_pool_dropped_appends_total[1h]) > 0 unless last_over_time(replog_pool_dropped_appends_total[1h] offset 1h)
+              and count_over_time(replog_pool_dropped_appends_total[1h]) < on (job, instance) group_left () max by (job, instance) (count_over_time(replog_role{role="MASTER"}[1h]))
             or replog_pool_dropped_appends_total > 0 and on (job, instance) process_uptime_seconds < 3600
             or replog_pool_dropped_appends_total > 0 and on (job, instance) min_over_time(replog_role{role="MASTER"}[1h]) == 0
           )

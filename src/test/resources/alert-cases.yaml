@@ -137,6 +137,19 @@ tests:
       - {eval_time: 130m, alertname: ReplogJobsDropped, exp_alerts: *dropped}
       - {eval_time: 185m, alertname: ReplogJobsDropped, exp_alerts: *dropped}
       - {eval_time: 191m, alertname: ReplogJobsDropped, exp_alerts: []}
+  - name: a Prometheus without history finds an old count, and later a drop
+    interval: 1m
+    input_series:
+      - series: replog_pool_dropped_appends_total{instance="a",reader="shipper",prefix="orders/"}
+        values: _x10 3x29 4x10
+      - series: replog_role{instance="a",role="MASTER"}
+        values: _x10 1x40
+      - series: process_uptime_seconds{instance="a"}
+        values: _x10 86400+60x40
+    alert_rule_test:
+      - {eval_time: 10m, alertname: ReplogJobsDropped, exp_alerts: []}
+      - {eval_time: 39m, alertname: ReplogJobsDropped, exp_alerts: []}
+      - {eval_time: 40m, alertname: ReplogJobsDropped, exp_alerts: *dropped}
   - name: a takeover ends an old count, and is no drop
     interval: 1m
     input_series:

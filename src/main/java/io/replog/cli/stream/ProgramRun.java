@@ -9,13 +9,14 @@ import java.io.OutputStream;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalInt;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Stream;
 
 /**
- * One run of the program of {@code replog stream work}. It gets a page as its input. Its standard
- * error passes through, and the last line becomes the error that the pool shows.
+ * One run of the program of {@code replog stream work}. It gets a message or a page as its input.
+ * Its standard error passes through, and the last line becomes the error that the pool shows.
  */
 final class ProgramRun {
   /** From SIGTERM to SIGKILL. */
@@ -40,11 +41,13 @@ final class ProgramRun {
     errors = Thread.ofPlatform().daemon().name("program-errors").start(this::passErrors);
   }
 
-  /** Returns the exit code. */
-  int await() throws InterruptedException {
-    int exitCode = process.waitFor();
+  /** Returns the exit code, or nothing if the program still runs after the limit. */
+  OptionalInt await(Duration limit) throws InterruptedException {
+    if (!process.waitFor(limit)) {
+      return OptionalInt.empty();
+    }
     errors.join(TO_FLUSH);
-    return exitCode;
+    return OptionalInt.of(process.exitValue());
   }
 
   /** Returns the beginning of the last line of the standard error that is not blank. */

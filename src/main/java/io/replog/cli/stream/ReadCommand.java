@@ -94,6 +94,11 @@ abstract class ReadCommand extends OneStreamCommand {
     return lines.toString().getBytes(UTF_8);
   }
 
+  /** Returns a JSON value as the line that {@link #bytesOf} has for it. */
+  static byte[] lineOf(String json) {
+    return (oneLine(json) + '\n').getBytes(UTF_8);
+  }
+
   private static String oneLine(String json) {
     return json.replace('\r', ' ').replace('\n', ' ');
   }

@@ -11,16 +11,20 @@ import io.replog.client.Claim;
 import io.replog.client.ClientException;
 import io.replog.client.ProblemException;
 import io.replog.client.ReplogClient;
+import io.replog.client.StreamPage;
 import io.replog.client.Worker;
 import io.replog.config.SettingType;
 import java.io.IOException;
 import java.nio.charset.Charset;
 import java.time.Duration;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalInt;
 import java.util.function.BooleanSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -33,10 +37,12 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     description = {
-      "Shares the streams under a prefix with other workers, and pipes each page to a command.",
-      "If the command exits with 0, the reader's position is stored. Otherwise the page returns"
-          + " after a pause, and 'replog pool show' has the last line of the command's standard"
-          + " error. The worker waits for a cluster that is away."
+      "Shares the streams under a prefix with other workers, and pipes their data to a command.",
+      "The command runs once for each message of a JSON stream, and once for each append of another"
+          + " stream.",
+      "If all runs for a page exit with 0, the reader's position is stored. Otherwise the whole"
+          + " page returns after a pause, and 'replog pool show' has the last line of the command's"
+          + " standard error. The worker waits for a cluster that is away."
     },
     footer = {
       "",
@@ -87,9 +93,9 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
       names = "--limit",
       paramLabel = "N",
       description =
-          "The most appends in a page. An append can have several messages, so the command must"
-              + " always handle all of its input. Default: 1.")
-  private int limit = 1;
+          "Run the command once for each page of up to N appends. An append can have several"
+              + " messages, so the command must then handle all of its input.")
+  private @Nullable Integer limit;
 
   @Option(
       names = "--concurrency",
@@ -131,11 +137,12 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
 
   private final SignalWitness witness = new SignalWitness();
   private @Nullable Worker worker;
+  private Duration longestRun = ChronoUnit.FOREVER.getDuration();
   private volatile @Nullable IOException startFailure;
 
   @Override
   public Integer call() throws ClientException {
-    if (limit < 1 || limit > MAX_LIMIT) {
+    if (limit != null && (limit < 1 || limit > MAX_LIMIT)) {
       throw usageError("--limit must be from 1 to " + MAX_LIMIT);
     }
     if (concurrency < 1 || concurrency > Worker.Options.MAX_CONCURRENCY) {
@@ -146,11 +153,17 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
     }
     Worker.Options options =
         Worker.Options.DEFAULT
-            .withClaims(new Claim.Options(LEASE.require("--lease", lease), limit, node.failover()))
-            .withTimeLimit(timeLimit == null ? null : TIME_LIMIT.require("--time-limit", timeLimit))
+            .withClaims(
+                new Claim.Options(
+                    LEASE.require("--lease", lease),
+                    Objects.requireNonNullElse(limit, 1),
+                    node.failover()))
             .withGrowingPauses(hasBackoff)
             .withMaxAttempts(Objects.requireNonNullElse(maxAttempts, 0))
             .withConcurrency(concurrency);
+    if (timeLimit != null) {
+      longestRun = TIME_LIMIT.require("--time-limit", timeLimit);
+    }
     Duration gracePeriod = GRACE.require("--grace", grace);
     try (witness;
         ReplogClient client = node.client()) {
@@ -188,10 +201,12 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
             "REPLOG_STREAM_ATTEMPT", Long.toString(claim.attempt()));
     BooleanSupplier hasSeenSignal = witness.watch();
     try {
-      return await(
-          claim,
-          new ProgramRun(command, variables, ReadCommand.bytesOf(claim.page())),
-          hasSeenSignal);
+      Claim.Result result = Claim.Result.DONE;
+      for (var inputs = inputsOf(claim.page()).iterator();
+          result == Claim.Result.DONE && inputs.hasNext(); ) {
+        result = await(claim, new ProgramRun(command, variables, inputs.next()), hasSeenSignal);
+      }
+      return result;
     } catch (IOException e) {
       startFailure = e;
       return giveUp();
@@ -246,19 +261,35 @@ final class WorkCommand extends ReplogCommand implements Claim.Handler {
     new OutageReport(escapingErr()).onOutageEnd();
   }
 
+  /** Returns the input of each run. A program that reads one line must miss no message. */
+  private Stream<byte[]> inputsOf(StreamPage page) {
+    return limit == null && StreamPage.isJson(page.contentType())
+        ? page.jsonValues().stream().map(ReadCommand::lineOf)
+        : Stream.of(ReadCommand.bytesOf(page));
+  }
+
   private Claim.Result await(Claim claim, ProgramRun run, BooleanSupplier hasSeenSignal) {
-    int exitCode;
+    OptionalInt end;
     try {
-      exitCode = run.await();
+      end = run.await(longestRun);
     } catch (InterruptedException toldToStop) {
       run.end();
       Thread.currentThread().interrupt();
       CAUSE_OF_FAILURE.set("the worker was interrupted");
       return Claim.Result.FAILED;
     }
+    if (end.isEmpty()) {
+      warn(
+          claim.stream(),
+          "attempt " + claim.attempt() + " has reached the time limit, and is stopped");
+      run.end();
+      CAUSE_OF_FAILURE.set("the time limit has ended the work");
+      return Claim.Result.FAILED;
+    }
     if (hasSeenSignal.getAsBoolean()) {
       return giveUp();
     }
+    int exitCode = end.getAsInt();
     if (exitCode == 0) {
       return Claim.Result.DONE;
     }

@@ -31,6 +31,8 @@ import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
+import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -143,14 +145,15 @@ class WorkersIT {
 
   @Test
   @Order(1)
-  void aProgramThatReadsOneLineHandlesEveryWaitingAppend() throws Exception {
+  void aProgramThatReadsOneLineHandlesEveryWaitingMessage() throws Exception {
     append("line/1", 1, 2, 3);
+    client.stream("line/1").append(JSON, events(4, 51).toString().getBytes(UTF_8));
     String script = "read -r order; echo $order >> \"$0/done\"";
     ReplogProcess worker = worker("line/", "1h", "" + master.url(), script);
 
     eventually(() -> isDrained("line/"));
     worker.stop();
-    assertThat(lines("done")).containsExactly("1", "2", "3");
+    assertThat(lines("done")).map(Integer::valueOf).isEqualTo(events(1, 51));
   }
 
   @Test
@@ -176,6 +179,26 @@ class WorkersIT {
       master.api().get("/v1/stream/people/ann/profile").expect(404);
     }
     order.delete();
+  }
+
+  @Test
+  @Order(1)
+  void thePeriodicJobRunsOnceForEachHourAndThenWaits() throws Exception {
+    assumeTrue(
+        Files.exists(PrintedPrograms.LIBRARIES), "src/build/outside-clients found no Node.js");
+    Instant first = Instant.now().minus(Duration.ofMinutes(90)).truncatedTo(ChronoUnit.SECONDS);
+    NamedStream times = client.stream("hourly/report");
+    times.create(JSON);
+    times.append(JSON, ("\"" + first + "\"").getBytes(UTF_8));
+    try (var programs = new PrintedPrograms(PROCESSES, directory.resolve("none"))) {
+      var reporter = programs.worker("A periodic job", "" + master.url(), "");
+
+      eventually(() -> pool("reporter", "hourly/report").deferred() == 1);
+      assertThat(reporter.drain())
+          .map(line -> Instant.parse(line.replace("reporting ", "")))
+          .containsExactly(first, first.plus(Duration.ofHours(1)));
+    }
+    times.delete();
   }
 
   @Test

@@ -4,6 +4,7 @@ import asyncio
 import json
 import threading
 from datetime import date
+from functools import partial
 
 from support import TOKEN, URL, WAIT, Exchange, OnLoop, Reply, Test, ask_node, background, first_then_node, wait_for
 from test_jobs import Workers, lose_response, problem
@@ -32,7 +33,7 @@ class Blocking(Test):
             ]
         )
         pages = [self.node.read(name) for name in (self.b, self.c, text, empty, self.a)]
-        self.assertEqual(offsets, [*(page.offset for page in pages), None])
+        self.assertEqual(offsets, [*(page.offset for page in pages), end])
         expected = [["2027-01-02", [3]], b"\x00\xff", b"\xc3\xa4", b"", [1]]
         self.assertEqual([page.values or page.data for page in pages], expected)
         self.assertEqual((pages[0].closed, self.node.info(self.b).ttl, len(relay.requests)), (True, 60, 1))
@@ -59,32 +60,55 @@ class Blocking(Test):
 
     def test_after_a_lost_response_it_is_stored_once(self):
         self.fill(self.b)
-        relay = self.relay(first_then_node(lose_response))
-        offsets = self.client(relay.url).commit([Write(self.a, [1], create=True), Write(self.b, [2], at=BEGINNING)])
-        self.assertEqual((offsets, self.values(self.a), self.values(self.b)), ([None, None], [1], [2]))
+        relay, start = self.relay(first_then_node(lose_response)), self.node.info(self.b).offset
+        offsets = self.client(relay.url).commit([Write(self.a, [1], create=True), Write(self.b, [2], at=start)])
+        self.assertEqual(offsets, [self.node.info(self.a).offset, start])
+        self.assertEqual((self.values(self.a), self.values(self.b)), ([1], [2]))
         self.assertEqual(["producer" in one for one in json.loads(relay.requests[1].body)["writes"]], [False, True])
 
+    def test_a_chain_of_commits_notices_a_rival_behind_a_lost_response(self):
+        def lose_and_sell(request):
+            request.forward()
+            self.node.append(self.a, "rival")
+
+        self.fill(self.a)
+        commit = self.client(self.relay(first_then_node(lose_and_sell)).url).commit
+        [offset] = commit([Write(self.a, ["first"], at=BEGINNING)])
+        self.raised(replog.OffsetMismatchError, commit, [Write(self.a, ["second"], at=offset)])
+        self.assertEqual(self.values(self.a), ["first", "rival"])
+
+    def test_commits_do_not_push_a_key_out_of_its_stream(self):
+        client = self.client()
+        client.append(self.a, "delivery", key="delivery-1", create=True)
+        relay = self.relay(Exchange.forward)
+        commit = self.client(relay.url).commit
+        for _ in range(20):
+            commit([Write(self.b, [1], create=True), Write(self.a, [-1])])
+        producers = [json.loads(request.body)["writes"][1]["producer"] for request in relay.requests]
+        self.assertEqual([(one["id"], one["seq"]) for one in producers], [(producers[0]["id"], n) for n in range(20)])
+
     def test_a_key_is_that_of_an_append_and_covers_all_writes(self):
-        self.node.append(self.b, 2, key="\xe4 7", create=True)
-        self.assertEqual(
-            self.client().commit([Write(self.a, [1], create=True), Write(self.b, [2], key="\xe4 7")]), [None] * 2
-        )
+        end = self.node.append(self.b, 2, key="\xe4 7", create=True)
+        writes = [Write(self.b, [2]), Write(self.a, [1], create=True)]
+        self.assertEqual(self.client().commit(writes, key="\xe4 7"), [end, BEGINNING])
         self.raised(replog.NotFoundError, self.node.read, self.a)
 
-    def test_the_outcome_is_unknown_if_the_stream_of_the_key_is_gone_or_closed(self):
-        for name, end in (self.a, self.node.delete), (self.b, self.node.close_stream):
-            relay = self.relay(
-                first_then_node(lambda request, name=name, end=end: (request.forward(), end(name), None)[2])
-            )
-            writes = [Write(name, [1], create=True), Write(self.c, [name], create=True)]
-            self.raised(replog.OutcomeUnknownError, self.client(relay.url).commit, writes)
-        self.raised(replog.NotFoundError, self.node.read, self.a)
-        self.assertEqual(self.values(self.c), [self.a, self.b])
+    def test_a_commit_that_creates_all_its_streams_is_stored_once(self):
+        mishaps = {
+            "dropped": lambda request, name: None,
+            "deleted": lambda request, name: request.forward() and self.node.delete(name),
+            "closed": lambda request, name: request.forward() and self.node.close_stream(name) and None,
+        }
+        for kind, mishap in mishaps.items():
+            relay = self.relay(first_then_node(partial(mishap, name=(name := f"{self.name}/{kind}"))))
+            self.client(relay.url).commit([Write(name, [1], create=True), Write(self.c, [kind], create=True)])
+        self.raised(replog.NotFoundError, self.node.read, f"{self.name}/deleted")
+        self.assertEqual((self.values(f"{self.name}/dropped"), self.values(self.c)), ([1], list(mishaps)))
 
-    def test_an_older_master_or_a_proxy_does_not_look_like_a_missing_stream(self):
-        for reply, text in (problem(404, "not-found", "no route"), "0.13.0"), (Reply(405), "a proxy"):
+    def test_a_refused_route_does_not_look_like_a_missing_stream(self):
+        for reply in problem(404, "not-found", "no route"), Reply(405):
             client = self.client(self.relay(lambda _, reply=reply: reply).url)
-            self.assertIn(text, str(self.raised(replog.ReplogError, client.commit, [Write(self.a, [1])])))
+            self.assertIn("a proxy", str(self.raised(replog.ReplogError, client.commit, [Write(self.a, [1])])))
 
     def test_bad_writes_are_refused_without_a_request(self):
         commit = self.client((relay := self.relay(Exchange.forward)).url).commit
@@ -195,12 +219,7 @@ class Finish(Workers):
             lambda job: results.append(self.finish(job, Write(self.out, ["effect"]))),
             first_then_node(lose_response, path="/writes"),
         )
-        self.assertEqual((paths, results, self.warnings), (["/v1/writes"] * 2, [[None]], []))
-        self.assertEqual((self.values(self.out), self.pool().appends), (["effect"], 0))
-
-    def test_a_known_key_still_ends_the_job(self):
-        self.node.append(self.out, "effect", key="k")
-        self.run_once(lambda job: self.finish(job, Write(self.out, ["effect"], key="k")))
+        self.assertEqual((paths, results, self.warnings), (["/v1/writes"] * 2, [[BEGINNING]], []))
         self.assertEqual((self.values(self.out), self.pool().appends), (["effect"], 0))
 
     def test_a_swallowed_unknown_outcome_does_not_end_the_job(self):

@@ -7,6 +7,8 @@ import os
 import signal
 import sys
 import threading
+import time
+from contextvars import ContextVar
 from urllib.parse import parse_qs, urlsplit
 
 from support import TOKEN, URL, WAIT, Exchange, Reply, Test, ask_node, background, wait_for
@@ -120,13 +122,48 @@ class Blocking(Jobs):
         self.start(handler, concurrency=4).result(WAIT)
         self.assert_released(2)
 
-    def test_it_claims_single_pages_from_a_master_that_refuses_many(self):
-        self.add(4)
-        refusal = Reply(400, {"Content-Type": "application/problem+json"}, b'{"type":"urn:replog:problem:invalid"}')
-        relay = self.relay(lambda request: refusal if "pages=" in request.path else request.forward())
-        together = threading.Barrier(4)
-        self.finish(self.start(lambda _: together.wait(WAIT), relay.url, concurrency=4))
-        self.assertEqual((sum("pages=" in request.path for request in relay.requests), self.warnings), (1, []))
+    def test_whatever_a_handler_raises_fails_only_its_job(self):
+        def handler(job):
+            attempts.append((job.values[0], job.attempt))
+            if job.attempt == 1:
+                raise errors[job.values[0]]
+
+        errors = SystemExit(2), RecursionError(), BaseException(), BaseExceptionGroup("", [SystemExit()])
+        for concurrency in 1, 4:
+            self.add(len(errors))
+            self.worker, attempts = self.client(), []
+            options = {"concurrency": concurrency, "pause": lambda _: 0}
+            self.finish(background(self.worker.work, "pool", self.name, handler, **options))
+            self.assertEqual(sorted(attempts), [(number, attempt) for number in range(4) for attempt in (1, 2)])
+
+    def test_each_job_begins_in_the_context_of_the_call(self):
+        def handler(_):
+            seen.append(tenant.get())
+            tenant.set("of a job")
+
+        def work(concurrency):
+            tenant.set("of the call")
+            self.worker.work("pool", self.name, handler, concurrency=concurrency)
+            seen.append(tenant.get())
+
+        tenant = ContextVar("tenant")
+        for concurrency in 1, 2:
+            self.add(8)
+            self.worker, seen = self.client(), []
+            self.finish(background(work, concurrency))
+            self.assertEqual(seen, ["of the call"] * 9)
+
+    def test_renewals_and_finishes_leave_between_handlers_that_block(self):
+        def handler(job):
+            begun.append((job.values[0], self.pool()["appends"]))
+            time.sleep(0.6)
+
+        self.add(8)
+        self.worker, begun = self.client(), []
+        self.finish(background(self.worker.work, "pool", self.name, handler, concurrency=8, lease=3, time_limit=3))
+        self.assertEqual((sorted(number for number, _ in begun), self.warnings), (list(range(8)), []))
+        if self.is_async:  # threads run side by side
+            self.assertEqual([left for _, left in begun], list(range(8, 0, -1)))
 
     def test_a_finish_that_may_not_be_stored_ends_the_worker(self):
         self.add(2)
@@ -188,5 +225,17 @@ class Interruptions(Jobs):
         self.addCleanup(signal.signal, signal.SIGUSR1, signal.signal(signal.SIGUSR1, signal.default_int_handler))
         self.interrupt(KeyboardInterrupt, lambda: os.kill(os.getpid(), signal.SIGUSR1))
 
-    def test_a_handler_may_exit_the_program(self):
-        self.interrupt(SystemExit, sys.exit)
+    def test_a_signal_handler_may_exit_the_program_during_a_job(self):
+        async def run():
+            async with replog.AsyncClient(URL, token=TOKEN) as client:
+                await client.work("pool", self.name, handler)
+
+        def handler(_):
+            signal.raise_signal(signal.SIGUSR1)
+
+        self.add(1)
+        self.addCleanup(signal.signal, signal.SIGUSR1, signal.signal(signal.SIGUSR1, lambda *_: sys.exit()))
+        self.raised(SystemExit, self.client().work, "pool", self.name, handler)
+        self.assert_released(1)
+        self.raised(SystemExit, asyncio.run, run())
+        self.assert_released(1)

@@ -3,7 +3,7 @@
 import asyncio
 import time
 
-from support import TOKEN, Exchange, Test, ask_node, first_then_node, wait_for
+from support import TOKEN, Exchange, OnLoop, Test, ask_node, first_then_node, wait_for
 
 import replog
 
@@ -14,40 +14,45 @@ def consume_and_lose(request):
 
 
 class Blocking(Test):
-    def test_a_repetition_does_not_create_a_stream_that_the_client_has_seen(self):
-        sightings = {
-            "create": lambda client: client.create(self.name),
-            "append": lambda client: client.append(self.name, 1),
-            "read": lambda client: client.read(self.name),
-            "follow": lambda client: next(iter(client.follow(self.name))),
-        }
-        for how, see in sightings.items():
-            for key in None, "key":
-                with self.subTest(how=how, key=key):
-                    self.fill(self.name, 0)
-                    client = self.client(self.relay(first_then_node(Exchange.forward, consume_and_lose)).url)
-                    see(client)
-                    self.raised(replog.OutcomeUnknownError, client.append, self.name, 2, create=True, key=key)
-                    self.raised(replog.NotFoundError, self.values)
+    def test_a_repetition_does_not_bring_back_a_stream_that_a_consumer_has_deleted(self):
+        for key in None, "key":
+            client = self.client(self.relay(first_then_node(consume_and_lose)).url)
+            self.assertEqual(client.append(self.name, 1, create=True, key=key), replog.BEGINNING)
+            self.raised(replog.NotFoundError, self.values)
 
-    def test_nor_one_that_the_client_first_sees_during_the_call(self):
-        def read_and_lose(request):
-            request.forward()
-            client.read(self.name)
-            self.node.delete(self.name)
+    def test_a_producer_does_not_go_on_behind_such_a_repetition(self):
+        producer = self.client(self.relay(first_then_node(consume_and_lose)).url).producer(self.name, create=True)
+        producer = OnLoop(producer, self.loop) if self.is_async else producer
+        producer.send(1)
+        producer.flush()
+        self.fill(self.name, "other")
+        producer.send(2)
+        self.raised(replog.GoneError, producer.flush)
+        self.assertEqual(self.values(), ["other"])
 
-        self.fill(self.name)
-        client = self.client(self.relay(first_then_node(read_and_lose)).url)
-        self.raised(replog.OutcomeUnknownError, client.append, self.name, 1, create=True)
-        self.raised(replog.NotFoundError, self.values)
-
-    def test_it_creates_a_stream_that_the_client_has_not_seen_or_has_deleted(self):
+    def test_it_creates_the_stream_if_its_first_attempt_has_not_arrived(self):
         lose = [lambda _: None]
-        client = self.client(self.relay(first_then_node(*lose, *[Exchange.forward] * 4, *lose)).url)
+        client = self.client((relay := self.relay(first_then_node(*lose, *[Exchange.forward] * 2, *lose))).url)
         client.append(self.name, 1, create=True)
         client.delete(self.name)
         client.append(self.name, 2, create=True)
-        self.assertEqual(self.values(), [2])
+        self.assertEqual((self.values(), len(relay.requests)), ([2], 5))
+
+    def test_a_refused_append_leaves_no_empty_stream(self):
+        elsewhere = self.node.append(f"other/{self.name}", 1, create=True)
+        with self.assertRaises(replog.ReplogError):
+            self.client().append(self.name, 1, create=True, at=elsewhere)
+        self.raised(replog.ReplogError, self.client().append_all, self.name, [], create=True)
+        self.raised(replog.NotFoundError, self.values)
+
+    def test_a_proxy_that_drops_the_header_costs_only_requests(self):
+        def answer(request):
+            del request.headers["Replog-Create"]
+            return request.forward()
+
+        self.client((relay := self.relay(answer)).url).append(self.name, 1, create={"ttl": 600})
+        self.assertEqual((self.values(), self.node.info(self.name).ttl), ([1], 600))
+        self.assertEqual([request.method for request in relay.requests], ["POST", "PUT", "POST"])
 
     def test_an_expired_stream_returns_with_its_settings(self):
         client = self.client()

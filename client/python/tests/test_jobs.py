@@ -6,7 +6,7 @@ import math
 import threading
 import time
 import unittest
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, datetime, timedelta, timezone
 
 from support import URL, WAIT, Exchange, Reply, Test, ask_node, background, first_then_node, wait_for
 
@@ -172,20 +172,6 @@ class Blocking(Workers):
         self.assertIn("Stream-Expires-At", self.await_state("failing").error)
         self.assertEqual(self.pool().appends, 1)
 
-    def test_beside_an_older_master_a_park_and_a_long_pause_are_failures(self):
-        def answer(request):
-            is_new = b'"park"' in request.body or b'"pauseMs":7200000' in request.body or "maxAtt" in request.path
-            return problem(400, "invalid-request", "unknown here") if is_new else request.forward()
-
-        self.fill(self.name, "a")
-        url = self.relay(answer).url
-        error = self.start(print, url, max_attempts=3, concurrency=2).exception(WAIT)
-        self.assertEqual((type(error), error.status), (replog.ReplogError, 400))
-        self.start(lambda job: job.park("why"), url, pause=lambda _: timedelta(hours=2))
-        stream = self.await_state("failing")
-        self.assertIn("has not taken the park: unknown here", stream.error)
-        self.assertAlmostEqual(stream.retry_in, 3600, delta=WAIT)
-
     def test_after_a_bad_pause_function_the_master_chooses_the_pause(self):
         pauses = [lambda: 1 / 0, lambda: None, lambda: math.nan, lambda: -1]
         for number in range(4):
@@ -213,6 +199,13 @@ class Arguments(unittest.TestCase):
         job, now = replog.Job("a", [1], b"", "1", False, 0, 1, threading.Event()), datetime.now(UTC)
         for options in {}, {"delay": 1, "until": now}, {"delay": math.nan}, {"until": datetime.now()}:
             self.assertRaises(ValueError, job.defer, **options)
+        behind_utc = timezone(-timedelta(hours=1))
+        for end in datetime.max.replace(tzinfo=UTC), datetime.max.replace(tzinfo=behind_utc):
+            self.assertRaisesRegex(ValueError, "until must", job.defer, until=end)
+        for delay in timedelta.max, 10**400, math.inf:
+            self.assertRaisesRegex(ValueError, "at most 100 years", job.defer, delay)
+        with replog.Client(URL) as client, self.assertRaisesRegex(ValueError, "expires_at must"):
+            client.set_lifetime("a", expires_at=end)
         for options in {"delay": "1"}, {"delay": True}, {"delay": now}, {"until": 5}:
             self.assertRaises(TypeError, job.defer, **options)
         self.assertRaises(TypeError, job.park, None)

@@ -86,7 +86,7 @@ class Blocking(Test):
         second.append(self.name, 4)
         first.append(self.name + "/other", 5, create=True)
         shared, own = dict.fromkeys(ids_of(relay))
-        self.assertEqual(ids_of(relay), [shared, shared, shared, own, shared, shared, shared])
+        self.assertEqual(ids_of(relay), [shared, shared, shared, own, shared, shared])
         self.assertEqual(self.values(), [1, 2, 3, 4])
 
     def test_a_copy_whose_number_is_taken_says_so_and_goes_on_with_a_new_id(self):

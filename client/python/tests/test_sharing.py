@@ -81,7 +81,7 @@ class Blocking(Test):
         self.client((relay := self.relay(Exchange.forward)).url).append(self.name, {"a": 1}, create=True)
         path, body = f"/v1/stream/{self.name}", b'[{"a":1}]'
         sent = [(request.method, request.path, request.body) for request in relay.requests]
-        self.assertEqual(sent, [("POST", path, body), ("PUT", path, b""), ("POST", path, body)])
+        self.assertEqual(sent, [("POST", path, body)])
 
     def test_each_caller_gets_its_own_result(self):
         self.node.close_stream(self.names[2])
@@ -114,27 +114,7 @@ class Blocking(Test):
             for future in [background(client.append, name, 1, create={"ttl": 600}) for name in names]:
                 future.result(WAIT)
         self.assertEqual([(self.values(name), self.node.info(name).ttl) for name in names], [([1], 600)] * 4)
-        self.assertEqual(
-            [["create" in one for one in writes] for writes in shared(relay)][-2:], [[True] * 4, [False] * 4]
-        )
-        self.assertEqual(len(relay.requests), len(shared(relay)))
-
-    def test_further_new_streams_need_two_requests_and_an_existing_one_no_creation(self):
-        def append_to(names, **settings):
-            relay.requests.clear()
-            with mock.patch("replog._sharing.Pool._are_enough", lambda _, waiting: waiting >= 2):
-                for future in [background(client.append, name, name, create=settings or True) for name in names]:
-                    future.result(WAIT)
-            self.assertEqual([self.values(name) for name in names], [[name] for name in names])
-            return len(relay.requests)
-
-        client = self.client((relay := self.relay(Exchange.forward)).url)
-        self.assertEqual(append_to([self.name + "/a", self.name + "/b"]), 3)
-        self.assertEqual(append_to([self.name + "/c", self.name + "/d"]), 2)
-        self.raised(replog.ReplogError, client.append_all, self.name, [], create=True)
-        self.raised(replog.NotFoundError, self.values)
-        self.assertEqual(append_to(self.names[:2], ttl=-1), 2)
-        self.assertEqual(append_to(self.names[2:4]), 1)
+        self.assertEqual((len(relay.requests), len(shared(relay)[0])), (1, 4))
 
     def test_a_lost_response_stores_each_append_once(self):
         self.assert_stored_once(self.together(first_then_node(lose_response), *self.appends())[1])

@@ -3,7 +3,10 @@
 import inspect
 import logging
 import threading
+import traceback
 from contextvars import ContextVar
+from itertools import pairwise
+from types import FrameType
 
 is_in_sender = ContextVar("is_in_sender", default=False)
 """Is true in the sender of a producer or a shared request, and in the token function and the handlers that it calls."""
@@ -19,16 +22,26 @@ def may_wait_for_senders() -> bool:
     return not is_in_sender.get() and not _is_in_signal_handler()
 
 
+def is_from_signal_handler(error: BaseException) -> bool:
+    frames = [frame for frame, _ in traceback.walk_tb(error.__traceback__)]
+    return any(_handles_signal(frame, caller) for caller, frame in pairwise(frames))
+
+
 def _is_in_signal_handler() -> bool:
-    """Python passes a signal handler the frame that the signal has interrupted, which is the handler's caller."""
     frame = inspect.currentframe() if threading.current_thread() is threading.main_thread() else None
     while frame and (caller := frame.f_back):
-        if frame.f_code.co_argcount or frame.f_code.co_flags & inspect.CO_VARARGS:
-            names, rest, _, values = inspect.getargvalues(frame)
-            arguments = [values.get(name) for name in names]
-            if rest and isinstance(values.get(rest), tuple):
-                arguments += values[rest]
-            if any(argument is caller for argument in arguments):
-                return True
+        if _handles_signal(frame, caller):
+            return True
         frame = caller
     return False
+
+
+def _handles_signal(frame: FrameType, caller: FrameType) -> bool:
+    """Python passes a signal handler the frame that the signal has interrupted, which is the handler's caller."""
+    if not (frame.f_code.co_argcount or frame.f_code.co_flags & inspect.CO_VARARGS):
+        return False
+    names, rest, _, values = inspect.getargvalues(frame)
+    arguments = [values.get(name) for name in names]
+    if rest and isinstance(values.get(rest), tuple):
+        arguments += values[rest]
+    return any(argument is caller for argument in arguments)

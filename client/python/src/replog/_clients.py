@@ -257,13 +257,16 @@ class Client(_Client):
         content, settings = _streams.encode_all(values, self._to_json), _streams.settings_of(create)
         return finish(_streams.append(self._cluster, name, content, at, key, settings, deadline))
 
-    def commit(self, writes: Writes, *, deadline: float | None = None) -> list[str | None]:
+    def commit(self, writes: Writes, *, key: Key | None = None, deadline: float | None = None) -> list[str]:
         """Stores up to 100 writes exactly once, all of them or none. Each stream may have one Write.
 
-        Returns the end of each write's stream. A Position has None, and so has each write if the master recognizes
-        the commit as a repetition. A refusal raises the error of its first failed write, whose `failed` has them all.
+        key: a later commit with the same key stores nothing, while the stream of the first append remembers the key.
+
+        Returns an offset for each write. That of a write with `at` is safe to use as the next `at`: if the master
+        recognizes a repetition, it is the write's own `at`. BEGINNING stands for an offset that is unknown.
+        A refusal raises the error of its first failed write, whose `failed` has them all.
         """
-        return finish(commit(self._cluster, writes, self._to_json, deadline)).offsets
+        return finish(commit(self._cluster, writes, self._to_json, deadline, key))
 
     def producer(self, name: str, *, create: Create = False, content_type: str | None = None) -> Producer:
         """Returns a producer, which appends many values to one stream with few requests.
@@ -334,7 +337,8 @@ class Client(_Client):
     ) -> None:
         """Handles the appends of all streams under a prefix, with the reader's other workers, until `drain`.
 
-        If the handler raises, only its stream waits, and the job comes again after a pause.
+        If the handler raises, only its stream waits, and the job comes again after a pause. That includes
+        sys.exit(), unless a signal handler calls it. Each job begins with a copy of this call's context variables.
 
         lease: how long the job of a dead worker waits.
         limit: the most appends in a job.
@@ -447,12 +451,12 @@ class AsyncClient(_Client):
         content, settings = _streams.encode_all(values, self._to_json), _streams.settings_of(create)
         return await _streams.append(self._cluster, name, content, at, key, settings, deadline)
 
-    async def commit(self, writes: Writes, *, deadline: float | None = None) -> list[str | None]:
+    async def commit(self, writes: Writes, *, key: Key | None = None, deadline: float | None = None) -> list[str]:
         """Like Client.commit. It takes its turn among the writes to each of its streams.
 
         If you cancel a commit, it can still arrive after a later append.
         """
-        return (await commit(self._cluster, writes, self._to_json, deadline)).offsets
+        return await commit(self._cluster, writes, self._to_json, deadline, key)
 
     def producer(self, name: str, *, create: Create = False, content_type: str | None = None) -> AsyncProducer:
         """Like Client.producer."""

@@ -16,7 +16,6 @@ from ._credentials import checked_token
 from ._errors import (
     ClientClosedError,
     LoggedOutError,
-    NotFoundError,
     OutcomeUnknownError,
     ReplogError,
     TokenError,
@@ -31,7 +30,6 @@ from ._membership import HEADER, Membership
 from ._outages import Outages
 from ._outcomes import Failure, refusal, unreadable
 from ._runtime import Alarm, Interrupted
-from ._seen import SeenStreams
 from ._sharing import Pool, Seat
 from ._transport import Transport
 from ._writes import Result, body_of, results_of
@@ -89,9 +87,9 @@ class Request:
     is_write: bool = False
     is_repeatable: bool = True  # also after an attempt that may have succeeded
     is_in_doubt: bool = False  # an attempt of the call may have succeeded
-    was_seen: bool = False  # the client knew the stream at the call's start, or until its 404
     doubt: Stopwatch | None = None  # since the first such attempt began; a node remembers it only for a while
     body_after: Callable[[Request, ReplogError], bytes] | None = None  # returns the body of the next attempt
+    restate: Callable[[Request], None] | None = None  # updates the request just before each attempt in doubt
     wants_events: bool = False  # an event stream arrives unread, as an EventStream that the caller must close
     max_bytes: float = math.inf  # a longer response raises TooLong
     timeout: float = 50  # longer than a node waits for a majority or its archive
@@ -125,7 +123,6 @@ class Cluster:
         self.transport = transport
         self.runtime = transport.runtime
         self.patience = patience
-        self.seen = SeenStreams()
         self._urls = urls  # in the order in which the next call tries them
         self._token_source = token if callable(token) else None
         self._token = None if token is None or callable(token) else checked_token(token)
@@ -220,15 +217,8 @@ class Cluster:
         If no node has sent the response, `parse` raises LookupError, TypeError or ValueError.
         """
         try:
-            result = await self._repeat_within_limit(request, parse)
-            if request.stream:
-                is_deletion = request.method == "DELETE" and request.path.startswith("/v1/stream/")
-                self.seen.note(request.stream, exists=not is_deletion)
-            return result
+            return await self._repeat_within_limit(request, parse)
         except Exception as error:  # also that of the user's token function
-            if request.stream and isinstance(error, NotFoundError):
-                request.was_seen |= request.stream in self.seen
-                self.seen.note(request.stream, exists=False)
             if isinstance(error, ReplogError) and not isinstance(error, LoggedOutError):  # that has the user's frames
                 clear_frames(error)
             if not request.is_in_doubt:
@@ -399,7 +389,7 @@ class Cluster:
             return result
         if isinstance(result.error, UnavailableError) or result.error.status in (401, 500):
             return [result] * len(writes)
-        self._shares_from[url] = time.monotonic() + _TIME_WITHOUT_SHARING  # an older node or a proxy refuses the route
+        self._shares_from[url] = time.monotonic() + _TIME_WITHOUT_SHARING  # a proxy refuses the route
         if result.is_unknown:  # a proxy may also answer with a page and 200
             return [Failure(UnavailableError(str(result.error)), is_unknown=True)] * len(writes)
         return [None] * len(writes)
@@ -416,8 +406,11 @@ class Cluster:
             return result
 
     async def _attempt[T](self, url: str, request: Request, parse: Callable[[httpx.Response], T]) -> T | Failure:
+        token = self._token or await self._new_token(request)
+        if request.is_in_doubt and request.restate:
+            request.restate(request)
         headers = {name: value for name, value in request.headers.items() if value is not None}
-        if token := self._token or await self._new_token(request):
+        if token:
             headers["Authorization"] = f"Bearer {token}"
         if name := self._membership.name_for(url):
             headers[HEADER] = name

@@ -13,26 +13,27 @@ import httpx
 from ._cluster import Cluster, Request, until
 from ._errors import OutcomeUnknownError, ReplogError
 from ._json import ToJson, to_json
+from ._once import Call, refuses_call, store_once
 from ._outcomes import refusal
-from ._pages import JSON
-from ._producers import Key, producer_of_key, single_use_id
+from ._pages import BEGINNING, JSON
+from ._producers import Key, Producer, producer_of_key
 from ._streams import (
     Create,
     await_producers,
     checked_at,
+    creation_of,
     encode,
     encode_all,
     is_json,
-    numbers_of,
     require_type,
     settings_of,
     writes_to,
 )
-from ._writes import Content, Result, body_of, creation_of, results_of
+from ._writes import Content, Result, body_of
 
 _REFUSED_ROUTE = {
     403: "the token may not commit, or a proxy refuses POST /v1/writes",
-    404: "the master knows no commits: upgrade the cluster to 0.13.0 or later, and let a proxy pass POST /v1/writes",
+    404: "a proxy has no route for POST /v1/writes, which a commit needs",
     405: "a proxy refuses POST /v1/writes, which a commit needs",
 }
 
@@ -49,7 +50,7 @@ class Write:
     create: Create = False
     close: bool = False
     key: Key | None = None
-    """Covers the whole commit, so only one write may have a key."""
+    """Is an error. Give the key to `commit`."""
     content_type: str | None = None
 
 
@@ -74,60 +75,106 @@ class Position:
 type Writes = Iterable[Write | Expect | Position]
 
 
-class Committed(NamedTuple):
-    offsets: list[str | None]
-    is_repeated: bool
-
-
 class _Part(NamedTuple):
     """One write on the wire."""
 
     members: dict[str, Any]
     content: Content | None = None
 
-    def json(self) -> bytes:
+    def json(self, members: dict[str, Any]) -> bytes:
+        """Returns the write with these members in place of its own."""
         if self.content is None:
-            return to_json(self.members)
+            return to_json(members)
         if self.content.is_checked:
-            return b'%b,"append":%b}' % (to_json(self.members)[:-1], self.content.body)
+            return b'%b,"append":%b}' % (to_json(members)[:-1], self.content.body)
         data = base64.b64encode(self.content.body).decode()
-        return to_json({**self.members, "base64": data, "contentType": self.content.type})
+        return to_json({**members, "base64": data, "contentType": self.content.type})
+
+
+class _Sender:
+    """Sends one commit. The producer of its `numbered` part covers all parts."""
+
+    def __init__(
+        self, cluster: Cluster, request: Request, parts: list[_Part], numbered: _Part | None, call: Call | None
+    ) -> None:
+        self._cluster, self._request, self._parts, self._numbered, self._call = cluster, request, parts, numbered, call
+
+    async def send(self, producer: Producer | None) -> tuple[list[str], bool]:
+        request = self._request
+        request.restate = partial(_state, self._parts, self._numbered, producer, self._call)
+        request.restate(request)
+        try:
+            return await self._cluster.send(request, self._committed)
+        except ReplogError as error:
+            if not (self._call and refuses_call(error)):
+                raise
+        self._call = None
+        return await self.send(producer)
+
+    def _committed(self, response: httpx.Response) -> tuple[list[str], bool]:
+        wire = json.loads(response.content)
+        results = zip(self._parts, wire["results"], strict=True)
+        offsets = [dict(result).get("offset") or part.members.get("at", BEGINNING) for part, result in results]
+        return offsets, wire.get("repeated", False)
 
 
 async def commit(
-    cluster: Cluster, writes: Writes, encoder: ToJson, deadline: float | None, guard: Position | None = None
-) -> Committed:
-    """`guard` becomes the last write. It refuses a repetition, so the commit then needs no key."""
+    cluster: Cluster,
+    writes: Writes,
+    encoder: ToJson,
+    deadline: float | None,
+    key: Key | None = None,
+    guard: Position | None = None,
+) -> list[str]:
+    """`guard` becomes the last write. It refuses a repetition, so the commit then needs neither producer nor call."""
     parts = [_part_of(write, encoder) for write in (*writes, *([guard] if guard else []))]
-    keyed = next((part for part in parts if "producer" in part.members), None)
-    appends = [part for part in parts if part.content]
-    if appends and not keyed and not guard:
-        keyed = min(appends, key=lambda part: "create" in part.members)
-        keyed.members["producer"] = _first_of(single_use_id(cluster.patience))
-
-    def body_after(request: Request, _: ReplogError) -> bytes:
-        # A new stream would not know the key, although a consumer may have read and deleted the first one.
-        if keyed and request.is_in_doubt:
-            keyed.members.pop("create", None)
-        return _body(parts)
-
-    request = Request("POST", "/v1/writes", {}, {"Content-Type": JSON}, _body(parts), is_write=True)
-    request.until, request.body_after = until(deadline), body_after
     names = [part.members["stream"] for part in parts]
+    appends, of_key = [part for part in parts if part.content and not guard], None
+    if key is None or key is False:
+        numbered = min(appends, key=lambda part: "create" in part.members, default=None)
+    elif appends:
+        numbered, of_key = appends[0], producer_of_key(key, appends[0].members["stream"])
+    else:
+        raise ValueError("a commit with a key needs an append, whose stream keeps the key")
+    request = Request("POST", "/v1/writes", {}, {"Content-Type": JSON}, is_write=True, until=until(deadline))
+    call = Call() if not guard and any("create" in part.members for part in parts) else None
+    send = _Sender(cluster, request, parts, numbered, call).send
     async with cluster.queue_at_all(request, map(writes_to, names)) if cluster.runtime.loop() else nullcontext():
         for name in names:
             await await_producers(cluster, name, request.until)
         try:
-            committed = await cluster.send(request, partial(_committed, len(parts)))
+            if numbered:
+                return await store_once(cluster, numbered.members["stream"], request, of_key, send)
+            return (await send(None))[0]
         except ReplogError as error:
             if "failed" in error.problem:
                 raise _naming_writes(error, names) from None
             if error.status in _REFUSED_ROUTE:  # this 404 says nothing about a stream
                 raise _refused_route(error, error.status) from None
             raise
-    for name in names:
-        cluster.seen.note(name, exists=True)
-    return committed
+
+
+def safe_offset(write: Write | Expect | Position) -> str:
+    """Returns an offset for a write whose end is unknown. As the next `at`, it overlooks no append."""
+    return getattr(write, "at", None) or BEGINNING
+
+
+def _state(
+    parts: list[_Part], numbered: _Part | None, producer: Producer | None, call: Call | None, request: Request
+) -> None:
+    """Writes the body of the next attempt."""
+    writes, of_call = [], call and call.members(request)
+    for part in parts:
+        members = dict(part.members)
+        if of_call and "create" in members:
+            members["create"] = members["create"] | of_call
+        if producer and part is numbered:
+            members["producer"] = {"id": producer.id, "epoch": producer.epoch, "seq": producer.number}
+            # A new stream would not know the producer, although a consumer may have read and deleted the first one.
+            if request.is_in_doubt and not call:
+                members.pop("create", None)
+        writes.append(part.json(members))
+    request.body = body_of(writes, is_atomic=True)
 
 
 def _part_of(write: object, encoder: ToJson) -> _Part:
@@ -143,6 +190,8 @@ def _part_of(write: object, encoder: ToJson) -> _Part:
 
 
 def _change(write: Write, encoder: ToJson) -> _Part:
+    if write.key is not None and write.key is not False:
+        raise TypeError("key is an option of commit, and covers all its writes; job.finish needs none")
     settings = settings_of(write.create)
     content_type = write.content_type or (settings or {}).get("content_type")
     content = None if write.append is None else _content(write.append, content_type, encoder)
@@ -153,11 +202,9 @@ def _change(write: Write, encoder: ToJson) -> _Part:
         members["at"] = write.at
     if write.close:
         members["close"] = True
-    if write.key is not None and write.key is not False:
-        members["producer"] = _first_of(producer_of_key(write.key, write.stream))
     if settings is not None:
         require_type(settings, content_type := content.type if content else content_type or JSON)
-        members["create"] = creation_of(settings.get("content_type", content_type), numbers_of(settings))
+        members["create"] = creation_of(settings, content_type)
     return _Part(members, content)
 
 
@@ -168,8 +215,8 @@ def _content(data: Sequence[object], content_type: str | None, encoder: ToJson) 
         raise TypeError(f"a write appends a list of values, not one {type(data).__name__}; write [value]")
     else:
         content = encode_all(data, encoder)
-    if not content.body:  # beside `create` or `close`, the node would not refuse it
-        raise ValueError("a write cannot append empty bytes")
+    if not content.body or (content.is_checked and content.body == b"[]"):  # a node takes it beside `create` or `close`
+        raise ValueError("a write cannot append nothing; leave `append` out to only create or close the stream")
     return content
 
 
@@ -178,19 +225,6 @@ def _offset(member: str, offset: object) -> str:
     if not isinstance(offset, str):
         raise TypeError(f"{member} must be an offset, not {offset!r}")
     return offset
-
-
-def _first_of(producer: str) -> dict[str, object]:
-    return {"id": producer, "epoch": 0, "seq": 0}
-
-
-def _body(parts: list[_Part]) -> bytes:
-    return body_of([part.json() for part in parts], is_atomic=True)
-
-
-def _committed(count: int, response: httpx.Response) -> Committed:
-    offsets = [result.headers.get("Stream-Next-Offset") for result in results_of(response.content, count)]
-    return Committed(offsets, json.loads(response.content).get("repeated", False))
 
 
 def _naming_writes(error: ReplogError, names: list[str]) -> ReplogError:

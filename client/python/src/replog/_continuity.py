@@ -6,6 +6,7 @@ from dataclasses import dataclass, replace
 import httpx
 
 from ._errors import GoneError, OutcomeUnknownError, ReplogError, describe, named
+from ._pages import BEGINNING
 from ._producers import Producer
 
 _RECEIPT = "Replog-Receipt"
@@ -52,6 +53,8 @@ class Continuity:
 
     async def _require(self, batch: Batch) -> str | None:
         """Returns the receipt for the next check, which the node renews after a restore that has spared the batch."""
+        if batch.offset == BEGINNING:  # the master has remembered the batch, but the stream has not
+            raise named(GoneError, "the stream has lost confirmed appends of this producer", self._name)
         try:
             receipt: str | None = (await self._read(batch)).headers.get(_RECEIPT)
             return receipt

@@ -5,19 +5,21 @@ import threading
 from collections.abc import Awaitable, Callable, Coroutine
 from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
-from functools import partial
 from typing import Any
 
-from ._commits import Committed, Writes
+from ._commits import Expect, Position, Write, Writes, safe_offset
 from ._errors import JobLostError, OutcomeUnknownError, ReplogError, named
+from ._lifetimes import in_utc
 from ._pages import Page
 from ._runtime import finish
 
-type Commit = Callable[[Writes, float | None], Awaitable[Committed]]
+type Commit = Callable[[Writes, float | None], Awaitable[list[str]]]
 """Commits writes, and then the job's position, within a deadline."""
 
 POSITION_CONFLICTS = 400, 404, 410, 412
 """With these, the master refuses the position of a job that another worker has done, or whose stream is gone."""
+
+_LONGEST_WAIT = timedelta(days=100 * 365)  # as at a node
 
 
 class Verdict:
@@ -28,8 +30,6 @@ class Verdict:
         """The body of a `defer` or a `park`."""
         self.is_done = False
         """A `finish` has succeeded, or has found the job done."""
-        self.needs_position = False
-        """The master has known the key of the `finish`, so it has stored nothing."""
         self.conflict: ReplogError | None = None
         """Says that somebody else has done the job."""
         self.is_finishing = False
@@ -41,25 +41,27 @@ class Verdict:
         self._require_open(str(wait["action"]))
         self.wait = wait
 
-    def finish(self, stream: str, writes: Writes, deadline: float | None) -> Coroutine[Any, Any, list[str | None]]:
+    def finish(self, stream: str, writes: Writes, deadline: float | None) -> Coroutine[Any, Any, list[str]]:
         """Notes the call before the coroutine runs, so that a forgotten `await` fails the job."""
         self._require_open("finish")
         if not self._commit:
             raise RuntimeError("job.finish needs a job that a worker has claimed")
         listed = list(writes)
         self.is_finishing = True
-        return self._finish(partial(self._commit, listed, deadline), stream, len(listed))
+        return self._finish(self._commit, listed, deadline, stream)
 
-    async def _finish(self, commit: Callable[[], Awaitable[Committed]], stream: str, count: int) -> list[str | None]:
+    async def _finish(
+        self, commit: Commit, writes: list[Write | Expect | Position], deadline: float | None, stream: str
+    ) -> list[str]:
         try:
-            offsets, self.needs_position = await commit()
+            offsets = await commit(writes, deadline)
         except ReplogError as error:
             self.is_in_doubt |= isinstance(error, OutcomeUnknownError)
-            if not (cause := error.failed.get(count)) or cause.status not in POSITION_CONFLICTS:
+            if not (cause := error.failed.get(len(writes))) or cause.status not in POSITION_CONFLICTS:
                 raise
             self.is_done = True
             if self.is_in_doubt:  # the lost commit may be what has moved the position
-                return [None] * count
+                return [safe_offset(write) for write in writes]
             text = "the job is done by another worker, skipped or deleted, so job.finish has stored nothing"
             self.conflict = named(JobLostError, text, stream, cause.problem)
             raise self.conflict from error
@@ -68,7 +70,7 @@ class Verdict:
             raise
         else:
             self.is_done = True
-            return offsets[:count]
+            return offsets[:-1]
         finally:
             self.is_finishing = False
 
@@ -77,6 +79,8 @@ class Verdict:
             raise RuntimeError(f"job.{call} comes too late: the handler has ended")
         if self.is_done or self.is_finishing:
             raise RuntimeError(f"job.{call} cannot follow job.finish")
+        if self.wait and not call == self.wait["action"] == "defer":
+            raise RuntimeError(f"job.{call} cannot follow job.{self.wait['action']}")
 
 
 @dataclass(frozen=True)
@@ -94,7 +98,8 @@ class Job(Page):
     ) -> None:
         """Lets the job come again after `delay`, or else at `until`, if the handler ends without an error.
 
-        The job holds back its stream meanwhile, and its attempts begin anew. The last `defer` or `park` counts.
+        The job holds back its stream meanwhile, and its attempts begin anew. The last `defer` counts. A job ends in one
+        way, so `park` and `finish` then raise an error.
 
         wake_on_append: a further append ends the wait too. The job then has the stream's later appends as well.
         """
@@ -109,11 +114,12 @@ class Job(Page):
             raise TypeError(f"reason must be a string, not {reason!r}")
         self._verdict.note({"action": "park", "error": shortened(reason)})
 
-    def finish(self, writes: Writes, *, deadline: float | None = None) -> list[str | None]:
+    def finish(self, writes: Writes, *, deadline: float | None = None) -> list[str]:
         """Like Client.commit, and stores the job's position in the same commit. So the writes happen exactly once.
 
         After a refusal, the handler may call it again. Raises JobLostError if somebody else has done the job. If a
-        response is lost and the job is then done, it returns no offsets: the commit may also be another worker's.
+        response is lost and the job is then done, the commit may also be another worker's. The call then returns each
+        write's own `at`, or else BEGINNING.
         """
         return finish(self._verdict.finish(self.stream, writes, deadline))
 
@@ -123,7 +129,7 @@ class AsyncJob(Job):
 
     def finish(  # type: ignore[override]  # an async handler may still declare a Job
         self, writes: Writes, *, deadline: float | None = None
-    ) -> Coroutine[Any, Any, list[str | None]]:
+    ) -> Coroutine[Any, Any, list[str]]:
         """Like Job.finish. The job fails unless the handler awaits the result."""
         return self._verdict.finish(self.stream, writes, deadline)
 
@@ -133,9 +139,9 @@ def milliseconds_of(name: str, time: object) -> int:
     seconds = time.total_seconds() if isinstance(time, timedelta) else time
     if not isinstance(seconds, int | float) or isinstance(seconds, bool):
         raise TypeError(f"{name} must be a number of seconds or a timedelta, not {time!r}")
-    if not math.isfinite(seconds):
-        raise ValueError(f"{name} must be a finite number of seconds, not {time}")
-    return math.ceil(seconds * 1000)
+    if not -math.inf < seconds <= _LONGEST_WAIT.total_seconds():
+        raise ValueError(f"{name} must be a finite time of at most 100 years, not {time}")
+    return math.ceil(max(seconds, -1) * 1000)
 
 
 def shortened(error: str) -> str:
@@ -144,8 +150,7 @@ def shortened(error: str) -> str:
 
 
 def _text_of(until: object) -> str:
-    if not isinstance(until, datetime):
-        raise TypeError(f"until must be a datetime, not {until!r}")
-    if until.utcoffset() is None:
-        raise ValueError("until needs a time zone, such as that of datetime.now(UTC)")
-    return (until.astimezone(UTC) + timedelta(microseconds=999)).isoformat(timespec="milliseconds")
+    time = in_utc("until", until)
+    if time > datetime.now(UTC) + _LONGEST_WAIT:
+        raise ValueError(f"until must be at most 100 years ahead, not {until}; job.park waits without an end")
+    return (time + timedelta(microseconds=999)).isoformat(timespec="milliseconds")

@@ -39,15 +39,20 @@ async def keep(cluster: Cluster, name: str, *, at: str | None = None, deadline: 
     await _change(cluster, name, None, None, at, deadline)
 
 
+def in_utc(option: str, time: object) -> datetime:
+    if not isinstance(time, datetime):
+        raise TypeError(f"{option} must be a datetime, not {time!r}")
+    if time.utcoffset() is None:
+        raise ValueError(f"{option} needs a time zone, such as that of datetime.now(UTC)")
+    try:
+        return time.astimezone(UTC)
+    except OverflowError:
+        raise ValueError(f"{option} must lie in the years 1 to 9999 in UTC, not at {time}") from None
+
+
 def _as_stored(time: datetime | None) -> datetime | None:
     """A node keeps whole milliseconds."""
-    if time is None:
-        return None
-    if not isinstance(time, datetime):
-        raise TypeError(f"expires_at must be a datetime, not {time!r}")
-    if time.utcoffset() is None:
-        raise ValueError("expires_at needs a time zone, such as that of datetime.now(UTC)")
-    return time.astimezone(UTC).replace(microsecond=time.microsecond // 1000 * 1000)
+    return None if time is None else in_utc("expires_at", time).replace(microsecond=time.microsecond // 1000 * 1000)
 
 
 async def _change(

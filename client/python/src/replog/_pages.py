@@ -46,11 +46,7 @@ async def poll(
     cluster: Cluster, offsets: Mapping[str, str], wait_ms: int, limit: int | None = None, **policy: Any
 ) -> list[dict[str, Any]]:
     query, body = {"wait": wait_ms, "limit": limit}, json.dumps({"streams": offsets}, separators=(",", ":")).encode()
-    pages = await cluster.send(Request("POST", "/v1/poll", query, {"Content-Type": JSON}, body, **policy), _pages)
-    for page in pages:
-        if page.get("status") == 200:
-            cluster.seen.note(page["name"], exists=True)
-    return pages
+    return await cluster.send(Request("POST", "/v1/poll", query, {"Content-Type": JSON}, body, **policy), _pages)
 
 
 @lru_cache(maxsize=1024)

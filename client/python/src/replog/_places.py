@@ -76,6 +76,9 @@ class Places:
                     return free
             await self._alarm.wait(end)
 
+    def has_endings(self) -> bool:
+        return len(self._unfinished) > len(self._handling)
+
     def start(self, jobs: Sequence[Handling]) -> None:
         """Starts the jobs of one claim."""
         siblings = set(jobs)
@@ -148,7 +151,7 @@ class Places:
         if isinstance(error, asyncio.CancelledError) and self._runtime.loop():  # it ends only this job's task
             return
         self.failure = error if self.failure is None else self.failure
-        if not isinstance(error, Exception):  # a handler has called sys.exit, for example
+        if not isinstance(error, Exception):  # a KeyboardInterrupt, for example
             self._abort()
 
     async def _join(self) -> None:

@@ -101,7 +101,7 @@ async def skip(
 ) -> Skipped:
     """Moves the reader past its next append. Raises OffsetMismatchError unless the position is `from_`.
 
-    force: also skips an append that is not parked and has not failed alone, and so may be a good one.
+    force: also skips an append that has not failed or been parked alone, and so may be a good one.
     """
     members = {"action": "skip", "from": from_, "force": force}
     request = lease_request(reader, stream, members, stream=stream, is_write=True, until=until(deadline))
@@ -154,9 +154,9 @@ def _pool(wire: Mapping[str, Any]) -> Pool:
         wire["appends"],
         wire["running"],
         wire["failing"],
-        wire.get("deferred", 0),
-        wire.get("parked", 0),
-        wire.get("dropped", 0),
+        wire["deferred"],
+        wire["parked"],
+        wire["dropped"],
         wire["idleWorkers"],
         wire["oldestWaitMs"] / 1000,
         [_stream(one) for one in wire.get("behind", [])],

@@ -111,11 +111,6 @@ class Producers:
                 self._idle.popitem(last=False)
 
 
-def single_use_id(patience: float) -> str:
-    """Returns a random key, which the master may forget once the client repeats its call no more."""
-    return _draw_id(patience <= _SURELY_REMEMBERED_SECONDS)
-
-
 def _draw_id(is_marked: bool) -> str:
     return (_MARK if is_marked else "") + uuid.uuid4().hex
 

@@ -19,7 +19,6 @@ type Pause = Callable[[int], float | timedelta]
 _PATIENCE_TO_END = 2  # a lease also ends by itself
 _TIME_TO_END = 7
 _MISHAPS_TO_STORE = 5  # after these, the job runs again
-_HOUR_MS = 3_600_000
 
 
 class Reporter:
@@ -40,14 +39,10 @@ class Reporter:
     async def release(self) -> None:
         await self._end_lease({"action": "release"})
 
-    async def fail(self, text: str, cause: Exception | None = None) -> None:
+    async def fail(self, text: str, cause: BaseException | None = None) -> None:
         attempt = self._claimed.get("attempt", 1)
         self.warn(f"attempt {attempt} has failed: {text}", cause)
-        members = {"action": "fail", "error": shortened(text), **self._pause_after(attempt)}
-        error = await self._end_lease(members)
-        if error and says(error, 400) and members.get("pauseMs", 0) > _HOUR_MS:
-            self.warn("the master refuses so long a pause, so the job pauses for an hour")
-            await self._end_lease({**members, "pauseMs": _HOUR_MS})
+        await self._end_lease({"action": "fail", "error": shortened(text), **self._pause_after(attempt)})
 
     def done(self) -> Done:
         claimed = self._claimed
@@ -71,7 +66,7 @@ class Reporter:
         """Defers or parks the job. If the master refuses that, the job has failed."""
         await self._insist(self._request(members), f"the master has not taken the {members['action']}", (409,))
 
-    def warn(self, text: str, cause: Exception | None = None) -> None:
+    def warn(self, text: str, cause: BaseException | None = None) -> None:
         log.warning("%r: %s", self._claimed["name"], text, exc_info=cause)
 
     async def _insist(self, request: Request, failure: str, conflicts: tuple[int, ...]) -> None:
@@ -99,8 +94,7 @@ class Reporter:
                     return await self.fail(text)
             await self._cluster.transport.pause(pause_after(mishaps))
 
-    async def _end_lease(self, members: Mapping[str, object]) -> ReplogError | None:
-        """Returns the error of which it has warned."""
+    async def _end_lease(self, members: Mapping[str, object]) -> None:
         end = time.monotonic() + _TIME_TO_END
         request = self._request(members, patience=_PATIENCE_TO_END, until=end, outlives_close=True)
         try:
@@ -108,8 +102,6 @@ class Reporter:
         except ReplogError as error:
             if not says(error, 409):  # the lease has ended already
                 self.warn(f"the master did not get the {members['action']}: {error}")
-                return error
-        return None
 
     def _pause_after(self, attempt: int) -> dict[str, Any]:
         if self._pause is None:

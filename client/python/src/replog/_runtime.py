@@ -27,6 +27,8 @@ _LONGEST_WAIT = 3600
 _SLICE = 0.1  # a thread that waits for a socket looks at its alarm this often
 _TURNS_AFTER_TIMEOUT = 3  # a loop that was blocked needs these to notice that a socket is ready
 
+type Work[T] = Callable[[], Coroutine[Any, Any, T]]
+
 
 class Interrupted(Exception):
     """An alarm or a deadline has ended the wait for a function of the user."""
@@ -80,8 +82,8 @@ class Runtime(Protocol):
     async def call_until(self, function: Callable[[], Any], alarm: Alarm, until: float) -> Any:
         """Like call. Where it can interrupt the call, it raises Interrupted at the alarm or at `until`."""
 
-    def begin(self, function: Callable[[], Any]) -> tuple[Awaitable[object], Callable[[], object]]:
-        """Like call. Also returns a function that interrupts the call, where that is possible."""
+    def begin[T](self, work: Work[T], context: contextvars.Context) -> tuple[Awaitable[T], Callable[[], object]]:
+        """Runs a coroutine in a context. Also returns a function that interrupts it, where that is possible."""
 
     def spawn[*A](self, name: str, work: Callable[[*A], Coroutine[Any, Any, None]], *args: *A) -> Callable[[], object]:
         """Runs a coroutine in the background. Returns a function that cancels it, where that is possible.
@@ -158,8 +160,8 @@ class Blocking:
     async def call_until(self, function: Callable[[], Any], alarm: Alarm, until: float) -> Any:
         return await self.call(function)
 
-    def begin(self, function: Callable[[], Any]) -> tuple[Awaitable[object], Callable[[], object]]:
-        return self.call(function), lambda: None
+    def begin[T](self, work: Work[T], context: contextvars.Context) -> tuple[Awaitable[T], Callable[[], object]]:
+        return self.call(lambda: context.run(finish, work())), lambda: None
 
     def spawn[*A](self, name: str, work: Callable[[*A], Coroutine[Any, Any, None]], *args: *A) -> Callable[[], object]:
         context = contextvars.copy_context()
@@ -279,10 +281,10 @@ class Asyncio:
         finally:
             task.cancel()
 
-    def begin(self, function: Callable[[], Any]) -> tuple[Awaitable[object], Callable[[], object]]:
-        task = asyncio.create_task(self.call(function))
+    def begin[T](self, work: Work[T], context: contextvars.Context) -> tuple[Awaitable[T], Callable[[], object]]:
+        task = asyncio.create_task(work(), context=context)
 
-        async def result() -> object:
+        async def result() -> T:
             try:
                 await asyncio.wait([task])
             except asyncio.CancelledError:  # of the caller, which must outlast the task

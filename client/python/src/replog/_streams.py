@@ -1,6 +1,7 @@
 """The requests to one stream."""
 
 import asyncio
+import json
 import math
 from collections.abc import Awaitable, Callable, Coroutine, Hashable, Iterable, Mapping
 from contextlib import AbstractAsyncContextManager, nullcontext, suppress
@@ -18,18 +19,19 @@ from ._errors import (
     NotFoundError,
     OutcomeUnknownError,
     ReplogError,
-    StreamClosedError,
     UnavailableError,
     error_of,
     is_from_node,
     named,
+    says,
 )
 from ._history import read_history
 from ._json import ToJson, decode
+from ._once import Call, refuses_call, store_once
 from ._outcomes import is_framed
 from ._pages import BEGINNING, JSON, NOW, Page, page_of, path_of, poll
 from ._producers import Key, Producer, producer_of_key
-from ._writes import MAX_BODY, Content, Result, append_write, creation_write
+from ._writes import Content, append_write
 
 
 class StreamSettings(TypedDict, total=False):
@@ -44,7 +46,13 @@ class StreamSettings(TypedDict, total=False):
 
 Create = bool | StreamSettings
 
-_FENCED = "urn:replog:problem:producer-fenced"
+# each number of StreamSettings, with its header in a PUT and its member in `create`
+_NUMBERS = {
+    "ttl": ("Stream-TTL", "ttl"),
+    "max_appends": ("Replog-Max-Appends", "maxAppends"),
+    "max_bytes": ("Replog-Max-Bytes", "maxBytes"),
+    "max_age": ("Replog-Max-Age", "maxAge"),
+}
 _ROUNDS_FOR_EARLIER_TASKS = 4
 _MODULES_WITH_WRITES = {f"{__package__}.{module}" for module in ("_batches", "_clients", "_lifetimes", "_streams")}
 
@@ -64,7 +72,7 @@ async def create(
 
     The stream expires after `ttl` without a use. With a `max_` cap, it keeps only its end.
     """
-    settings = StreamSettings(ttl=ttl, max_appends=max_appends, max_bytes=max_bytes, max_age=max_age)
+    settings = StreamSettings(ttl=_first_ttl(ttl), max_appends=max_appends, max_bytes=max_bytes, max_age=max_age)
     request = _request("PUT", name, until(deadline), is_write=True)
     async with turn(cluster, name, request):
         await _create(cluster, name, content_type, settings, request)
@@ -90,7 +98,7 @@ async def fork(
     headers = {
         "Stream-Forked-From": f"/v1/stream/{path_of(source)}",
         "Stream-Fork-Offset": checked_at(at),
-        "Stream-TTL": None if ttl is None else str(seconds_of(ttl)),
+        "Stream-TTL": None if ttl is None else str(_first_ttl(ttl)),
     }
     request = _request("PUT", name, until(deadline), headers=headers, is_write=True)
     async with turn(cluster, name, request):
@@ -114,6 +122,12 @@ def seconds_of(ttl: float | None) -> int | None:
     return math.ceil(ttl)
 
 
+def _first_ttl(ttl: float | None) -> int | None:
+    if (seconds := seconds_of(ttl)) == 0:
+        raise ValueError("a ttl of 0 would end the new stream at once; leave it out to keep the stream")
+    return seconds
+
+
 def settings_of(create: Create) -> StreamSettings | None:
     """Refuses an unknown setting, because a mistyped TTL would keep the stream for ever."""
     if not isinstance(create, Mapping):
@@ -121,7 +135,13 @@ def settings_of(create: Create) -> StreamSettings | None:
     known = StreamSettings.__annotations__
     if unknown := [str(setting) for setting in create if setting not in known]:
         raise TypeError(f"create has no setting {' or '.join(unknown)}; it takes {', '.join(known)}")
-    return StreamSettings(**create)
+    return StreamSettings(**create) | {"ttl": _first_ttl(create.get("ttl"))}
+
+
+def creation_of(settings: StreamSettings, content_type: str) -> dict[str, object]:
+    """Returns the member `create` of a write whose data has this type."""
+    numbers = {member: number for (_, member), number in _numbers(settings).items()}
+    return {"contentType": settings.get("content_type", content_type), **numbers}
 
 
 def require_type(settings: StreamSettings | None, content_type: str) -> None:
@@ -162,10 +182,8 @@ async def append(
     request.body, request.headers = content.body, {"Content-Type": content.type, "If-Match": at}
     async with turn(cluster, name, request):
         await await_producers(cluster, name, request.until)
-        if settings is not None and cluster.seen.expects_new and name not in cluster.seen and not at:
-            await _create_ahead(cluster, name, content, settings, request)
         response = await _send_once(cluster, name, request, content, producer, settings)
-    if at and response.status_code == 204:
+    if at and response.status_code == 204 and _offset(response) != BEGINNING:  # or else the stream has lost the append
         # A duplicate gets the stream's end. A caller that went on from there would overlook the appends of others.
         return at if producer else await _offset_after_append(cluster, name, at, request.until)
     return _offset(response)
@@ -337,47 +355,45 @@ async def _send_once(
     settings: StreamSettings | None,
     continuity: Continuity | None = None,
 ) -> httpx.Response:
-    request.was_seen, conflict, may_change_id = name in cluster.seen, None, not of_key
-    producers = cluster.transport.producers
-    with nullcontext(Producer(of_key)) if of_key else producers.lend(name, cluster.patience) as producer:
+    at, may_put, conflict = request.headers.get("If-Match"), settings is not None, None
+    if settings is not None:
+        request.restate = partial(_state_creation, creation_of(settings, content.type), Call())
+        request.restate(request)
+
+    async def send(producer: Producer) -> tuple[httpx.Response, bool]:
+        nonlocal may_put, conflict
+        may_share = not continuity
         while True:
-            if continuity:  # a producer's batch goes alone
+            if continuity:
                 await continuity.before_append(producer)
-            else:
-                request.write = append_write(name, content, request.headers["If-Match"], producer)
+            create = request.headers.get("Replog-Create")
+            request.write = append_write(name, content, at, create, producer) if may_share else None
             numbers = {"Producer-Epoch": str(producer.epoch), "Producer-Seq": str(producer.number)}
             request.headers = {**request.headers, "Producer-Id": producer.id, **numbers}
             try:
                 response = await cluster.send(request, _with_offset)
                 break
             except ReplogError as error:
-                if not is_from_node(error.problem) or isinstance(error, StreamClosedError):
+                if may_share and refuses_call(error):
+                    may_share = False
+                elif settings is None or request.is_in_doubt or not says(error, 404):
                     raise
-                # If the stream has existed, a lost attempt may be stored in it, and a consumer may have read it.
-                if error.status == 404 and settings is not None and not (request.is_in_doubt and request.was_seen):
-                    conflict = await _create_if_absent(cluster, name, content.type, settings, request)
-                    settings = None
-                elif request.is_in_doubt:
-                    raise
-                elif error.status == 404 and conflict:
-                    raise conflict from None
-                elif error.problem["type"] == _FENCED and may_change_id:  # by another copy of this process
-                    may_change_id = False
-                    producer.take_new_id()
-                elif producer.number == 0 or error.status not in (400, 409):
-                    raise
-            if producer.number > 0:  # the stream is new, or may have forgotten the number; other refusals come again
-                producers.begin_epoch(producer)
-        if response.status_code == 204 and not of_key and not request.is_in_doubt:
-            producer.take_new_id()
-            text = (
-                "the outcome is unknown: the stream has had this append's number before. Either a proxy has sent the"
-                " request twice, or a copy of this process from the same snapshot has used the number"
-            )
-            raise named(OutcomeUnknownError, text, name)
+                elif may_put:  # a node of 0.13.0 has ignored Replog-Create, or a proxy has dropped it
+                    may_put, conflict = False, await _create_if_absent(cluster, name, content.type, settings, request)
+                    if producer.number > 0:
+                        cluster.transport.producers.begin_epoch(producer)
+                else:
+                    raise conflict or error from None
         if continuity:
             await continuity.after_append(producer, response.headers)
-        return response
+        return response, response.status_code == 204
+
+    return await store_once(cluster, name, request, of_key, send)
+
+
+def _state_creation(creation: dict[str, object], call: Call, request: Request) -> None:
+    create = json.dumps(creation | call.members(request), separators=(",", ":"))
+    request.headers = {**request.headers, "Replog-Create": create}
 
 
 async def _is_absent(cluster: Cluster, name: str, end: float) -> bool:
@@ -388,25 +404,12 @@ async def _is_absent(cluster: Cluster, name: str, end: float) -> bool:
     return False
 
 
-async def _create_ahead(
-    cluster: Cluster, name: str, content: Content, settings: StreamSettings, append: Request
-) -> None:
-    """Spares an append its 404, unless a node might refuse the content, which would leave an empty stream."""
-    if content.is_checked and len(b"[]") < len(content.body) <= MAX_BODY:
-        try:
-            await _create_if_absent(cluster, name, content.type, settings, append)
-        except ReplogError as error:
-            # After a refusal, the append may still find its stream.
-            if error.status is None or isinstance(error, UnavailableError):
-                raise
-
-
 async def _create_if_absent(
     cluster: Cluster, name: str, content_type: str, settings: StreamSettings, append: Request
 ) -> ReplogError | None:
     """Returns a conflict: somebody else was first with other settings, or the cluster refuses these."""
     request = _request("PUT", name, append.until, limit=append.limit)
-    request.is_in_doubt, request.gates = append.is_in_doubt, append.gates
+    request.gates = append.gates
     try:
         await _create(cluster, name, settings.get("content_type", content_type), settings, request)
     except ReplogError as error:
@@ -416,29 +419,15 @@ async def _create_if_absent(
     return None
 
 
-def numbers_of(settings: StreamSettings) -> dict[str, str]:
-    """Returns the headers for a stream's TTL and its caps."""
-    given = {
-        "Stream-TTL": settings.get("ttl"),
-        "Replog-Max-Appends": settings.get("max_appends"),
-        "Replog-Max-Bytes": settings.get("max_bytes"),
-        "Replog-Max-Age": settings.get("max_age"),
-    }
-    return {key: str(math.ceil(value)) for key, value in given.items() if value is not None}
+def _numbers(settings: Mapping[str, Any]) -> dict[tuple[str, str], int]:
+    return {names: math.ceil(settings[one]) for one, names in _NUMBERS.items() if settings.get(one) is not None}
 
 
 async def _create(cluster: Cluster, name: str, content_type: str, settings: StreamSettings, request: Request) -> None:
-    numbers = numbers_of(settings)
+    numbers = {header: str(number) for (header, _), number in _numbers(settings).items()}
     request.headers = {"Content-Type": content_type, **numbers}
-    if not request.is_write and not request.limit:  # it comes before an append
-        request.write = creation_write(name, content_type, numbers)
-    is_new = False
-    try:
-        response = await cluster.send(request, _with_offset)
-        is_new = isinstance(response, Result) and response.status_code == 201
-    finally:
-        cluster.seen.expects_new = is_new
-    if not isinstance(response, Result) and any(cap not in response.headers for cap in numbers.keys() - {"Stream-TTL"}):
+    response = await cluster.send(request, _with_offset)
+    if any(cap not in response.headers for cap in numbers.keys() - {"Stream-TTL"}):
         raise ReplogError(f"{name} exists without its caps: a proxy has dropped their headers", {}, name)
 
 

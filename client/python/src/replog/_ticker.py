@@ -28,6 +28,10 @@ class Ticker:
     def remove(self, function: Callable[[], None]) -> None:
         self._functions.discard(function)
 
+    def tick(self) -> None:
+        for function in self._functions.copy():
+            function()
+
     async def _run(self) -> None:
         try:
             while True:
@@ -36,8 +40,7 @@ class Ticker:
                     if not self._functions:
                         self._is_running = False
                         return
-                for function in self._functions.copy():
-                    function()
+                self.tick()
         except BaseException:  # the next job starts it again
             self._is_running = False
             raise

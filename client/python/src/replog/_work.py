@@ -1,18 +1,21 @@
 """One worker of a pool: it claims pages, renews each lease while the handler runs, and reports the results."""
 
+import asyncio
 import inspect
 import math
 import threading
 import time
 from collections.abc import Callable
-from contextvars import ContextVar
+from contextvars import ContextVar, copy_context
 from dataclasses import replace
+from functools import partial
 from typing import Any, Literal, NamedTuple
 
 import httpx
 
+from ._callers import is_from_signal_handler
 from ._cluster import Cluster, Request, pause_after
-from ._commits import Committed, Position, Writes, commit
+from ._commits import Position, Writes, commit
 from ._errors import ReplogError, describe, says
 from ._jobs import AsyncJob, Job, Verdict
 from ._json import UNDECODABLE, ToJson, decode_pages
@@ -21,10 +24,10 @@ from ._pages import page_of, path_of
 from ._places import Ending, Places
 from ._reports import Pause, Reporter
 from ._ticker import TICK, Ticker
+from ._turnstile import Turnstile
 
 _CLAIM_WAIT_MS = 2000  # a drain waits for the open claim, so that it can release the page
 _MAX_PAGES = 256
-_TIME_WITH_SINGLE_PAGES = 60
 _YIELDS = "the handler is a generator, so a call does not run it; remove its `yield`"
 
 is_in_handler = ContextVar("is_in_handler", default=False)
@@ -66,7 +69,10 @@ class Worker:
         self.aborted_at = math.inf
         self._end_of_grace = end_of_grace
         self._places = Places(cluster, self._concurrency, self._abort) if self._concurrency > 1 else None
-        self._claims_many_from = -math.inf
+        self.context = copy_context()
+        self.context.run(is_in_handler.set, True)
+        self.renewals: set[_Attempt] = set()
+        self.turnstile = Turnstile(self.ticker, self._is_reporting) if self._places and cluster.runtime.loop() else None
 
     def end_of_grace(self) -> float:
         """Is infinite before a drain."""
@@ -78,6 +84,9 @@ class Worker:
 
     async def run(self) -> None:
         await (self._places.serve(self._claim_until_drained) if self._places else self._claim_until_drained())
+
+    def _is_reporting(self) -> bool:
+        return bool(self.renewals) or (self._places is not None and self._places.has_endings())
 
     def _abort(self) -> None:
         self.aborted_at = min(self.aborted_at, time.monotonic())
@@ -112,6 +121,8 @@ class Worker:
                     await self.cluster.transport.pause(time.monotonic() + TICK)
                 continue
             mishaps = 0
+            if self.turnstile:
+                self.turnstile.note_claim()
             if self._places:
                 self._places.start([_Attempt(self, page).run for page in pages])
             elif pages:
@@ -123,14 +134,9 @@ class Worker:
         free = await self._places.await_free() if self._places else 1
         if self.is_draining():
             return []
-        if free > 1 and time.monotonic() >= self._claims_many_from:
-            try:
-                query = {**claim.query, "pages": min(free, _MAX_PAGES)}
-                return await self.cluster.send(replace(claim, query=query), _many_pages)
-            except ReplogError as error:
-                if not says(error, 400):  # an older master does not know the parameter
-                    raise
-                self._claims_many_from = time.monotonic() + _TIME_WITH_SINGLE_PAGES
+        if free > 1:
+            query = {**claim.query, "pages": min(free, _MAX_PAGES)}
+            return await self.cluster.send(replace(claim, query=query), _many_pages)
         return await self.cluster.send(claim, _one_page)
 
 
@@ -146,7 +152,7 @@ class _Attempt:
         self._stopped_by: Literal["lease", "time limit", "drain"] | None = None
         self._last_tick = time.monotonic()
         self._next_renewal = self._last_tick + worker.lease / 3
-        self._end_of_time = self._last_tick + (worker.time_limit or math.inf)
+        self._end_of_time = math.inf
         self._blocked = 0.0  # for how long the renewals could not run, since the last one
         self._cancel_renewal: Callable[[], object] = lambda: None
         self._is_over = False
@@ -177,7 +183,7 @@ class _Attempt:
             raise
         return self._ending_after_finish(failure) if verdict.is_done else self._ending(failure)
 
-    def _ending(self, failure: Exception | None) -> Ending:
+    def _ending(self, failure: BaseException | None) -> Ending:
         if self._stopped_by == "drain":
             return self._report.release
         if self._stopped_by == "time limit":
@@ -195,16 +201,16 @@ class _Attempt:
             return lambda: self._report.fail("the outcome of job.finish is unknown")
         return self._report.done()
 
-    def _ending_after_finish(self, failure: Exception | None) -> Ending:
+    def _ending_after_finish(self, failure: BaseException | None) -> Ending:
         if conflict := self._verdict.conflict:
             self._report.warn(f"the position was not stored: {conflict}")
         if failure is not None and failure is not conflict:
             self._report.warn(f"the job is done, but its handler has then failed: {describe(failure)}", failure)
-        return self._report.done() if self._verdict.needs_position else _nothing
+        return _nothing
 
-    async def _commit(self, writes: Writes, deadline: float | None) -> Committed:
+    async def _commit(self, writes: Writes, deadline: float | None) -> list[str]:
         position = Position(self._claimed["name"], self._worker.reader, self._claimed["from"], self._claimed["next"])
-        return await commit(self._cluster, writes, self._worker.encoder, deadline, position)
+        return await commit(self._cluster, writes, self._worker.encoder, deadline, guard=position)
 
     async def _report_wait(self, wait: dict[str, object]) -> None:
         """Renews the lease meanwhile, because the master takes a wait only from a lease that runs."""
@@ -219,18 +225,13 @@ class _Attempt:
             self._worker.ticker.remove(self._renew_if_due)
             self._cancel_renewal()
 
-    async def _handle(self, job: Job) -> Exception | None:
-        before = is_in_handler.set(True)
-        result, self._interrupt = self._cluster.runtime.begin(lambda: self._worker.handler(job))
-        is_in_handler.reset(before)  # the handler's task has a copy
+    async def _handle(self, job: Job) -> BaseException | None:
+        result, self._interrupt = self._cluster.runtime.begin(partial(self._call, job), self._worker.context.copy())
         self._worker.ticker.add(self._watch)
         try:
-            if inspect.isgenerator(returned := await result) or inspect.isasyncgen(returned):  # through a wrapper
-                raise TypeError(_YIELDS)
-        except Exception as error:
-            if isinstance(error.__cause__, KeyboardInterrupt):  # the handler has wrapped a signal
-                raise error.__cause__ from None
-            return error
+            failure = await result
+        except Exception as error:  # the handler was cancelled
+            failure = error
         finally:
             self._is_over = self._verdict.is_over = True
             self._worker.ticker.remove(self._watch)
@@ -238,6 +239,27 @@ class _Attempt:
             self._tick()
             if self._blocked > self._worker.lease and not self._stopped_by and not self._verdict.is_done:
                 self._report.warn(f"the lease has run out, so another worker may get the page{self._blockage()}")
+        if failure is not None and isinstance(failure.__cause__, KeyboardInterrupt):  # the handler has wrapped a signal
+            raise failure.__cause__ from None
+        return failure
+
+    async def _call(self, job: Job) -> BaseException | None:
+        """Returns what the handler raises. If a task raised SystemExit, the event loop would end."""
+        if self._worker.turnstile:
+            await self._worker.turnstile.enter()
+        self._end_of_time = time.monotonic() + (self._worker.time_limit or math.inf)
+        try:
+            returned = await self._cluster.runtime.call(partial(self._worker.handler, job))
+            if inspect.isgenerator(returned) or inspect.isasyncgen(returned):  # through a wrapper
+                raise TypeError(_YIELDS)
+        except Exception as error:
+            return error
+        except BaseException as error:
+            is_cancelled = isinstance(error, asyncio.CancelledError) and self._cluster.runtime.loop()
+            is_interrupt = BaseExceptionGroup("", [error]).subgroup(KeyboardInterrupt) is not None
+            if is_cancelled or is_interrupt or is_from_signal_handler(error):
+                raise
+            return error
         return None
 
     def _watch(self) -> None:
@@ -276,6 +298,7 @@ class _Attempt:
 
     async def _renew(self) -> None:
         third = self._worker.lease / 3
+        self._worker.renewals.add(self)
         try:
             await self._report.renew(timeout=max(third, 5), gives_up=lambda: not self._needs_lease())
             self._blocked = 0
@@ -286,6 +309,8 @@ class _Attempt:
             elif not (self._verdict.is_finishing or self._verdict.is_done):  # job.finish ends the lease too
                 warning = f"the lease is lost, so another worker may get the page{self._blockage()}"
                 return self._stop_handler("lease", warning)
+        finally:
+            self._worker.renewals.discard(self)
         self._next_renewal = time.monotonic() + third
 
     def _stop_handler(self, reason: Literal["lease", "time limit", "drain"], warning: str) -> None:

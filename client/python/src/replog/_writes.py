@@ -17,13 +17,6 @@ _MAX_TEXT = 1024  # so that each write fits into a request
 _PLAIN_OFFSET = re.compile(r"[0-9a-f-]{1,64}")
 _PLAIN_TYPE = re.compile(r"[\w.+-]{1,64}/[\w.+-]{1,64}(; ?charset=utf-8)?", re.ASCII | re.IGNORECASE)
 
-_SETTINGS = {
-    "Stream-TTL": "ttl",
-    "Replog-Max-Appends": "maxAppends",
-    "Replog-Max-Bytes": "maxBytes",
-    "Replog-Max-Age": "maxAge",
-}
-
 
 class Content(NamedTuple):
     """The body of an append."""
@@ -51,7 +44,8 @@ class Result:
             self.headers["Content-Type"], self.content = "application/problem+json", to_json(wire["problem"])
 
 
-def append_write(name: str, content: Content, at: str | None, producer: Producer) -> bytes | None:
+def append_write(name: str, content: Content, at: str | None, create: str | None, producer: Producer) -> bytes | None:
+    """`create` is a JSON object."""
     if not 0 < len(content.body) <= MAX_BODY or len(name) > _MAX_TEXT:
         return None
     if content.is_checked:
@@ -64,19 +58,10 @@ def append_write(name: str, content: Content, at: str | None, producer: Producer
         if not (isinstance(at, str) and _PLAIN_OFFSET.fullmatch(at)):
             return None
         data += b',"at":"%b"' % at.encode()
+    if create:
+        data += b',"create":%b' % create.encode()
     members = _string(name), data, producer.id.encode(), producer.epoch, producer.number
     return b'{"stream":%b,%b,"producer":{"id":"%b","epoch":%d,"seq":%d}}' % members
-
-
-def creation_write(name: str, content_type: str, numbers: Mapping[str, str]) -> bytes | None:
-    """`numbers` has the other headers of the PUT."""
-    if len(name) > _MAX_TEXT or not _PLAIN_TYPE.fullmatch(content_type):
-        return None
-    return to_json({"stream": name, "create": creation_of(content_type, numbers)})
-
-
-def creation_of(content_type: str, numbers: Mapping[str, str]) -> dict[str, object]:
-    return {"contentType": content_type, **{_SETTINGS[header]: int(number) for header, number in numbers.items()}}
 
 
 def position_write(name: str, reader: str, start: str, position: str) -> bytes:

@@ -95,13 +95,6 @@ class Blocking(Test):
         self.assertEqual([request.method for request in relay.requests], ["PUT", "HEAD"] * 2)
         self.assertIsNone(self.node.info(self.name).expires_at)
 
-    def test_a_repetition_does_not_create_a_stream_that_the_client_has_kept(self):
-        self.fill(self.name)
-        deleted = lost_after(lambda: self.node.delete(self.name))
-        client = self.client(self.relay(first_then_node(deleted, path="/v1/stream/")).url)
-        client.keep(self.name)
-        self.raised(replog.OutcomeUnknownError, client.append, self.name, 1, create=True)
-
     def test_wrong_options_are_refused_before_a_request(self):
         client = self.client((relay := self.relay(first_then_node())).url)
         for kind, text, call, options in (

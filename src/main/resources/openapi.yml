@@ -2131,11 +2131,11 @@ paths:
       parameters:
         - name: Replog-Version
           in: header
-          description: The caller's version of replog. A secondary refuses a link without it with 415. The response names the secondary's in the same header
+          description: The caller's version of replog. A secondary refuses a link without it, or from a version that is too old, with 415. The response names the secondary's in the same header
           schema: {type: string}
         - name: Replog-Features
           in: header
-          description: A fixed list of words, which the response has too. A node of 0.12.0 refuses a link without them
+          description: A fixed list of words, which the response has too. An older secondary names its version only to a master that sends them
           schema: {type: string}
       requestBody:
         required: true

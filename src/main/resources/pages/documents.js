@@ -63,9 +63,9 @@
  * @property {number} appends
  * @property {number} running
  * @property {number} failing
- * @property {number} [deferred] a master of 0.12.0 lacks this count and the next two
- * @property {number} [parked]
- * @property {number} [dropped]
+ * @property {number} deferred
+ * @property {number} parked
+ * @property {number} dropped
  * @property {number} idleWorkers
  * @property {number} oldestWaitMs
  */

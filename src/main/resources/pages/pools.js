@@ -58,7 +58,7 @@ export const isLate = (pool) => pool.failing === 0 && pool.oldestWaitMs >= (hasN
  * The number of streams with a backlog, a deferred job or a parked job.
  * @param {Pool} pool
  */
-export const unfinished = ({ streams, deferred = 0, parked = 0 }) => streams + deferred + parked;
+export const unfinished = ({ streams, deferred, parked }) => streams + deferred + parked;
 
 /** @param {Pool} pool */
 function urgency(pool) {

@@ -122,7 +122,7 @@ const placeOf = ([{ reader, prefix }]) => ({ view: 'workers', reader, prefix });
  */
 function total(tone, field, noun, state) {
   const some = pools.list?.filter((pool) => pool[field]) ?? [];
-  const sum = some.reduce((before, pool) => before + (pool[field] ?? 0), 0);
+  const sum = some.reduce((before, pool) => before + pool[field], 0);
   return sum > 0 && [tone, `${count(sum, noun)} ${state} in ${where(some)}`, placeOf(some)];
 }
 

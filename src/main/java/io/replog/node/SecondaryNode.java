@@ -107,7 +107,6 @@ public final class SecondaryNode extends LocalNode implements MasterApi.Refusing
     role.requestLeave();
 
     role.reportFreeSpace();
-    role.reportOldMaster();
     localLog.tickStreams();
     health.examine(localLog.symptoms(), 0);
     role.reportHealth();

@@ -420,7 +420,7 @@ public sealed interface PeerMessage {
    * How far a node follows compaction. Sent at every heartbeat and after each change.
    *
    * @param isFenced whether it has saved the format of a directory with kept files
-   * @param oldMaster a master of the previous version that has a link to this secondary, or null
+   * @param oldMaster unused, and null; it keeps its place in the encoding
    * @param firstSequence the beginning of its log
    * @param hasCatalog whether it knows of a catalog in force
    * @param knowsOfNoCatalog whether it would know of one, and does not
@@ -452,25 +452,6 @@ public sealed interface PeerMessage {
     /** Returns whether the node has a catalog with all its files. */
     public boolean has(Hash name) {
       return name.equals(catalog) || name.equals(next);
-    }
-
-    public KeptStatus withOldMaster(@Nullable String node) {
-      return new KeptStatus(
-          clusterId,
-          store,
-          isFenced,
-          node,
-          firstSequence,
-          hasCatalog,
-          knowsOfNoCatalog,
-          sequence,
-          catalog,
-          next,
-          missingFiles,
-          problem,
-          erasedBefore,
-          disk,
-          masters);
     }
 
     public boolean reportsSameFilesAs(KeptStatus other) {

@@ -54,16 +54,16 @@ class ChartUpgradeTest {
 
   @ParameterizedTest
   @CsvSource({
-    "replog:0.11.0, master, replog-0.12.0, true",
-    "replog:0.11.0, secondary, replog-0.11.0, true",
-    "registry:5000/replog:0.6.0@sha256:0a, master, replog-0.12.0, true",
-    "replog:pinned, master, replog-0.11.0, true",
+    "replog:0.12.0, master, replog-0.13.0, true",
+    "replog:0.12.0, secondary, replog-0.12.0, true",
+    "registry:5000/replog:0.6.0@sha256:0a, master, replog-0.13.0, true",
+    "replog:pinned, master, replog-0.12.0, true",
     "replog@sha256:0a, master, alias-0.9.0_0a1b, true",
-    "replog:pinned, master, replog-0.12.0, false",
-    "replog:0.12.0, master, replog-0.11.0, false",
-    "replog:0.11.0, test, replog-0.11.0, false"
+    "replog:pinned, master, replog-0.13.0, false",
+    "replog:0.13.0, master, replog-0.12.0, false",
+    "replog:0.12.0, test, replog-0.12.0, false"
   })
-  void theChartReplacesNoPodThatIsOlderThan012(
+  void theChartReplacesNoPodThatIsOlderThanTheLastRelease(
       String image, String component, String chart, boolean isRefused) throws IOException {
     try (ClusterStub cluster = new ClusterStub(Map.of())) {
       Manifest pod = cluster.runMaster(Map.of(), "secondary-0");
@@ -76,8 +76,8 @@ class ChartUpgradeTest {
         for (Map<String, ?> values : List.of(three, Map.of("paused", true))) {
           assertThatThrownBy(() -> cluster.upgrade(values))
               .hasMessageContainingAll(
-                  "the pod replog-master-1 (image " + image + ") is older than 0.12.0",
-                  "up to the chart and image of 0.12.0, or stop all nodes first",
+                  "the pod replog-master-1 (image " + image + ") is older than 0.13.0",
+                  "up to the chart and image of 0.13.0, or stop all nodes first",
                   "0.6.0 and earlier must go through 0.11.0, because a pause can lose their log",
                   "docs/operate/upgrades.md#older-clusters");
         }

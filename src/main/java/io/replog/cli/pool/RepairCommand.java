@@ -159,9 +159,6 @@ abstract class RepairCommand extends PoolSubcommand {
               + " deferred job runs only if you name its stream.",
       footer = {
         "",
-        "With a master of 0.12.0, the command reaches only the first 100 failing streams, and"
-            + " fails if there are more.",
-        "",
         "With --output json, the document has 'reader', 'prefix' or 'stream', and the numbers"
             + " of streams that were 'changed' and that 'refused'."
       })
@@ -194,7 +191,7 @@ abstract class RepairCommand extends PoolSubcommand {
       countRefusal(stream, cause);
     }
 
-    /** Asks for a state only if the plain view lacks the stream, because 0.12.0 has no other. */
+    /** Asks for a state only if the plain view lacks the stream, because that costs a scan. */
     private boolean isHeldBack(Pools pools) throws ClientException {
       Pool pool = pools.show(reader, prefixFor(target)).value();
       Optional<Pool.Behind> found = targetIn(pool);

@@ -207,16 +207,7 @@ public record ClusterView(
    *
    * @param version the peer's version of replog
    */
-  public record Link(String node, String version) {
-    /** Returns whether the peer runs the previous version, which knows no waits of jobs. */
-    public boolean isOld() {
-      return isOld(version);
-    }
-
-    public static boolean isOld(String version) {
-      return version.startsWith("0.12.");
-    }
-  }
+  public record Link(String node, String version) {}
 
   /** The active master. */
   public record Active(String node, String url) {}

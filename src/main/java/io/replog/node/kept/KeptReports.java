@@ -61,12 +61,6 @@ public final class KeptReports {
     }
   }
 
-  /** Returns the status for a peer that has not asked; null while this node has no cluster. */
-  public @Nullable KeptStatus unasked() {
-    UUID cluster = localLog.state().clusterId();
-    return cluster == null ? null : status(cluster, replica.state());
-  }
-
   /** Lets the next {@link #send} repeat an unchanged status. */
   void repeat() {
     sent = null;

@@ -24,7 +24,6 @@ import io.replog.node.local.StoreSteps;
 import io.replog.node.replicator.PeerSession;
 import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondarySessions;
-import io.replog.replication.PeerMessage.KeptStatus;
 import io.replog.replication.PeerMessage.ReplicaStatus;
 import java.time.Duration;
 import java.util.HashSet;
@@ -33,7 +32,6 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -123,19 +121,6 @@ public final class MasterContext {
 
   public ChangedTtls changedTtls() {
     return changedTtls;
-  }
-
-  /** Returns a node of the previous version that takes part, or null if this master knows none. */
-  public @Nullable String oldNode() {
-    return Stream.concat(
-            secondaries().all().stream()
-                .flatMap(session -> session.link().stream())
-                .filter(link -> link.isOld())
-                .map(ClusterView.Link::node),
-            kept.peerStatuses().stream().map(KeptStatus::oldMaster))
-        .filter(Objects::nonNull)
-        .findFirst()
-        .orElse(null);
   }
 
   /** Returns whether a worker has a stream. */

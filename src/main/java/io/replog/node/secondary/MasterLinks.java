@@ -57,15 +57,6 @@ final class MasterLinks {
     return List.copyOf(byNode.values());
   }
 
-  /** Returns a master of the previous version, or null. */
-  @Nullable String oldNode() {
-    return shown().stream()
-        .filter(link -> link.isOld())
-        .map(ClusterView.Link::node)
-        .findFirst()
-        .orElse(null);
-  }
-
   List<IncomingLink> except(@Nullable IncomingLink link) {
     return links.stream().filter(other -> other != link).toList();
   }

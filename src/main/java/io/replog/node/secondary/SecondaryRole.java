@@ -33,7 +33,6 @@ import io.replog.replication.PeerMessage.HashRequest;
 import io.replog.replication.PeerMessage.HealthReport;
 import io.replog.replication.PeerMessage.Heartbeat;
 import io.replog.replication.PeerMessage.KeptMessage;
-import io.replog.replication.PeerMessage.KeptStatus;
 import io.replog.replication.PeerMessage.LeaveRequest;
 import io.replog.replication.PeerMessage.LeaveResponse;
 import io.replog.replication.PeerMessage.Mastership;
@@ -101,7 +100,6 @@ public final class SecondaryRole {
   private final MasterLinks peers = new MasterLinks();
   private final Map<IncomingLink, LogFeed> feeds = new LinkedHashMap<>();
   private @Nullable IncomingLink master;
-  private boolean hasReportedOldMaster;
   private ClusterView.@Nullable Active active;
   private long activeEpoch;
   private long round;
@@ -147,7 +145,7 @@ public final class SecondaryRole {
             NodeRole.SECONDARY,
             () -> localLog.state().membership(),
             Long.MAX_VALUE,
-            this::reportKeptFiles);
+            status -> peers.all().forEach(peer -> send(peer, status)));
     localLog.onDurable(this::onDurableAdvanced);
     var _ = localLog.subscribe(() -> feeds.values().forEach(LogFeed::onLogChanged));
     this.acknowledgedNanos = loop.nanoTime();
@@ -666,29 +664,6 @@ public final class SecondaryRole {
   }
 
   // ---- answers
-
-  /** The active master has no link to a standby, so it learns of an old one from here. */
-  private void reportKeptFiles(KeptStatus status) {
-    KeptStatus named = status.withOldMaster(peers.oldNode());
-    // a master of 0.12.0 would take the name for that of a still older node
-    peers.all().forEach(peer -> send(peer, isOld(peer) ? status : named));
-  }
-
-  /** Called at every heartbeat. Without compaction, no master asks for the report above. */
-  public void reportOldMaster() {
-    String old = peers.oldNode();
-    KeptStatus status = old == null && !hasReportedOldMaster ? null : kept.reports().unasked();
-    hasReportedOldMaster = old != null;
-    for (IncomingLink peer : peers.all()) {
-      if (status != null && !isOld(peer)) {
-        send(peer, status.withOldMaster(old));
-      }
-    }
-  }
-
-  private static boolean isOld(IncomingLink peer) {
-    return ClusterView.Link.isOld(peer.link().peerVersion());
-  }
 
   /** Called at every heartbeat. Standbys get the report too, so a new master has it at once. */
   public void reportFreeSpace() {

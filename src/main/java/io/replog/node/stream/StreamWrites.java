@@ -7,7 +7,6 @@ import io.replog.core.AppendRequest;
 import io.replog.core.Refusal;
 import io.replog.core.WriteConcern;
 import io.replog.core.stream.Commit;
-import io.replog.core.stream.JobState.Hold;
 import io.replog.core.stream.Offset;
 import io.replog.core.stream.OffsetCheck;
 import io.replog.core.stream.StreamEntry;
@@ -376,11 +375,6 @@ public final class StreamWrites {
       boolean isMostlyProducers = table.producerBytes() > table.memoryBytes() / 2;
       return answerNow(new StreamOutcome.TableFull(limit, isMostlyProducers), onResult);
     }
-    String old = beginsWait(request, write) ? context.oldNode() : null;
-    if (old != null) {
-      String why = old + " runs version 0.12.0, which would forget the wait; finish the upgrade";
-      return answerNow(new StreamOutcome.Conflict(why), onResult);
-    }
     StreamOutcome success = write.outcome(); // the callback must not keep the frame in memory
     upkeep.uses().claimRoom();
     List<Runnable> upkeeps = new ArrayList<>(0);
@@ -406,14 +400,6 @@ public final class StreamWrites {
       upkeeps.forEach(Runnable::run);
     }
     return handle;
-  }
-
-  private static boolean beginsWait(StreamRequest request, StreamRules.Write write) {
-    if (!(request.action() instanceof StreamRequest.StoreJob job)) {
-      return false;
-    }
-    Hold hold = requireNonNull(write.frame().rows().get(request.name())).job(job.reader()).hold();
-    return hold == Hold.DEFERRED || hold == Hold.PARKED;
   }
 
   private static boolean changesOnlyReaders(StreamRequest request) {

@@ -244,12 +244,13 @@ final class ClientLink extends HttpLink {
         return;
       }
       if (part instanceof HttpResponse response) {
+        String version = response.headers().get(LinkHeaders.VERSION);
         if (!isStream(response)) {
           rejection = response;
-        } else if (response.headers().contains(LinkHeaders.VERSION)) {
-          setPeerVersion(response.headers().get(LinkHeaders.VERSION));
-        } else {
+        } else if (version == null || OldPeers.isOld(version)) {
           end(refuseAsOld.get());
+        } else {
+          setPeerVersion(version);
         }
       }
       if (part instanceof HttpContent content) {

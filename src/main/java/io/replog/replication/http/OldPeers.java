@@ -5,6 +5,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -15,10 +17,17 @@ import org.slf4j.LoggerFactory;
 public final class OldPeers {
   private static final Logger LOG = LoggerFactory.getLogger(OldPeers.class);
 
-  public static final String CAUSE = "runs version 0.11.0 or earlier";
+  /** The minor number of the oldest version that a peer may run. */
+  private static final int OLDEST_MINOR = 13;
+
+  private static final String OLDEST = "0." + OLDEST_MINOR + ".0";
+  private static final Pattern MINOR = Pattern.compile("0\\.([0-9]{1,9})\\..*");
+
+  public static final String CAUSE = "runs a version before " + OLDEST;
   public static final String REMEDY =
-      "upgrade all nodes to 0.12.0 first, or stop all nodes and then start them with the new"
-          + " version";
+      "upgrade all nodes to "
+          + OLDEST
+          + " first, or stop all nodes and then start them with the new version";
   public static final String RUNBOOK = "upgrades.md#older-clusters";
 
   /** A master repeats a refused link within seconds. */
@@ -32,6 +41,12 @@ public final class OldPeers {
 
   public OldPeers(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
+  }
+
+  /** Returns whether a peer of this version is too old. A build without a version is not. */
+  static boolean isOld(String version) {
+    Matcher minor = MINOR.matcher(version);
+    return minor.matches() && Integer.parseInt(minor.group(1)) < OLDEST_MINOR;
   }
 
   /** Returns the URL of each refused secondary, and the address of each refused master. */

@@ -93,7 +93,7 @@ public final class ReplicationEndpoint implements AutoCloseable {
           Map.of());
     }
     String peerVersion = request.getHeaders().get(LinkHeaders.VERSION);
-    if (peerVersion == null) {
+    if (peerVersion == null || OldPeers.isOld(peerVersion)) {
       return rejection(
           UNSUPPORTED_MEDIA_TYPE,
           "unsupported-media-type",

@@ -123,7 +123,7 @@ class ClusterTest {
                 + "\"lastContactMs\":12},{\"node\":\"http://s1:8082\",\"role\":\"SECONDARY\","
                 + "\"url\":\"http://s1:8082\",\"status\":\"UNHEALTHY\",\"voting\":false,\"state\":\"RETRYING\","
                 + "\"lastSequence\":0,\"lag\":42}],"
-                + "\"links\":[{\"node\":\"secondary-0\",\"version\":\"0.12.0\"},"
+                + "\"links\":[{\"node\":\"secondary-0\",\"version\":\"0.13.0\"},"
                 + "{\"node\":\"secondary-1\",\"version\":\"?\"}],\"conditions\":[],"
                 + "\"problems\":[{\"kind\":\"NODE_SILENT\",\"severity\":\"WARNING\",\"nodes\":[\"http://s1:8082\"],\"summary\":\"http://s1:8082"
                 + " does not answer\",\"cause\":\"master-0 hears nothing from"

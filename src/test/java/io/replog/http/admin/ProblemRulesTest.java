@@ -117,7 +117,7 @@ class ProblemRulesTest {
     role = NodeRole.STANDBY;
     assertThat(problems())
         .hasSize(2)
-        .allMatch(one -> one.remedy().contains("to 0.12.0 first, or stop all nodes"));
+        .allMatch(one -> one.remedy().contains("to 0.13.0 first, or stop all nodes"));
   }
 
   @Test

@@ -412,7 +412,7 @@ public final class FakeNode implements Node, AutoCloseable {
   @Override
   public List<ClusterView.Link> links() {
     return List.of(
-        new ClusterView.Link("secondary-0", "0.12.0"), new ClusterView.Link("secondary-1", "?"));
+        new ClusterView.Link("secondary-0", "0.13.0"), new ClusterView.Link("secondary-1", "?"));
   }
 
   @Override

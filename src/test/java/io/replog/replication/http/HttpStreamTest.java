@@ -29,18 +29,20 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Tests the HTTP part of the streams between nodes: rejected streams, other servers, and shutdown.
  */
 @Timeout(value = 60, unit = SECONDS)
 class HttpStreamTest {
-  /** Version 0.11.0 sends only this header, and version 0.12.0 requires it. */
+  /** Versions before 0.12.0 send only this header. */
   private static final String FEATURES =
       "Replog-Features: archive-state, absence, epoch-clocks, free-space, health, kept-files,"
           + " read-index, subscription";
 
-  private static final String VERSION = "Replog-Version: 0.12.0";
+  private static final String VERSION = "Replog-Version: 0.13.0";
 
   private final AtomicLong nanos = new AtomicLong();
   private final OldPeers oldPeers = new OldPeers(nanos::get);
@@ -151,29 +153,31 @@ class HttpStreamTest {
     RecordingHandler opener = new RecordingHandler();
     transport.open(secondaryThatSends(VERSION, "replog\0\1"), opener::opened, opener);
     until(opener::isOpen);
-    assertThat(opener.link().peerVersion()).isEqualTo("0.12.0");
+    assertThat(opener.link().peerVersion()).isEqualTo("0.13.0");
     assertThat(oldPeers.current()).isEmpty();
   }
 
-  @Test
-  void refusesAnOldSecondaryBeforeAnyMessage() throws IOException {
-    String url = secondaryThatSends(FEATURES, "replog\0\1");
+  @ParameterizedTest
+  @ValueSource(strings = {FEATURES, "Replog-Version: 0.12.0", "Replog-Version: 0.9.1"})
+  void refusesAnOldSecondaryBeforeAnyMessage(String header) throws IOException {
+    String url = secondaryThatSends(header, "replog\0\1");
 
     assertThat(failureOf(url))
-        .contains(url, "0.11.0 or earlier", "to 0.12.0 first", "stop all nodes");
+        .contains(url, "a version before 0.13.0", "to 0.13.0 first", "stop all nodes");
     assertThat(oldPeers.current()).containsExactly(url);
     nanos.addAndGet(Duration.ofMinutes(1).toNanos());
     assertThat(oldPeers.current()).isEmpty();
   }
 
-  @Test
-  void refusesAnOldMasterBeforeAnyMessage() throws IOException {
+  @ParameterizedTest
+  @ValueSource(strings = {FEATURES, "Replog-Version: 0.12.0", "Replog-Version: 0.9.1"})
+  void refusesAnOldMasterBeforeAnyMessage(String header) throws IOException {
     RecordingHandler accepter = new RecordingHandler();
     server.listen(accepter::accept);
 
-    assertThat(responseToInvalidMessage(FEATURES))
+    assertThat(responseToInvalidMessage(header))
         .startsWith("HTTP/1.1 415")
-        .contains("127.0.0.1", "0.11.0 or earlier", "to 0.12.0 first", "stop all nodes");
+        .contains("127.0.0.1", "a version before 0.13.0", "to 0.13.0 first", "stop all nodes");
     assertThat(accepter.closedBecause()).isEmpty();
     assertThat(server.endpoint().oldPeers()).containsExactly("127.0.0.1");
   }
@@ -234,7 +238,7 @@ class HttpStreamTest {
         .contains(FEATURES, "Replog-Version: ", "replog\0\1");
     until(() -> !accepter.closedBecause().isEmpty());
     assertThat(accepter.closedBecause()).containsExactly("unknown message type 99");
-    assertThat(accepter.link().peerVersion()).isEqualTo("0.12.0");
+    assertThat(accepter.link().peerVersion()).isEqualTo("0.13.0");
   }
 
   private String responseToInvalidMessage(String header) throws IOException {

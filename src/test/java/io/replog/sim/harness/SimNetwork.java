@@ -290,12 +290,10 @@ public final class SimNetwork {
   private static final class End {
     private final SimNode node;
     private final long incarnation;
-    private final String version;
     private @Nullable PeerLinkHandler handler;
     private boolean ended;
 
     End(SimNode node, long incarnation) {
-      this.version = node.version();
       this.node = node;
       this.incarnation = incarnation;
     }
@@ -389,7 +387,7 @@ public final class SimNetwork {
 
     @Override
     public String peerVersion() {
-      return to.version;
+      return "simulated";
     }
 
     @Override

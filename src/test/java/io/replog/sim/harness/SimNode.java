@@ -80,7 +80,6 @@ public final class SimNode {
   private final ClusterEnvironment outside;
   private final EvidenceKeys keys;
   private final DiskWaits diskWaits;
-  private String version = "simulated";
   private @Nullable CompactionMode compaction;
   private boolean disablesStreams;
   private boolean holdsBackfill;
@@ -152,15 +151,6 @@ public final class SimNode {
   /** Returns the keys that the node signs and verifies with. */
   public EvidenceKeys keys() {
     return keys;
-  }
-
-  String version() {
-    return version;
-  }
-
-  /** Sets the version that the node names on its next links. */
-  public void setVersion(String named) {
-    version = named;
   }
 
   /** Sets the switch of compaction for the next start. */

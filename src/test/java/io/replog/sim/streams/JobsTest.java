@@ -354,25 +354,6 @@ class JobsTest {
   }
 
   @Test
-  void besideAnOldStandbyAWaitIsRefusedWithItsNameAndTheLeaseGoesOn() {
-    begin();
-    restartStandbyAs("0.12.0");
-    create("o/a", null);
-    Job job = next();
-
-    assertThat(act(job, lease -> new LeaseAction.Defer(lease, 1000, true, false)))
-        .isInstanceOf(LeaseAction.WaitRefused.class)
-        .asString()
-        .contains(standby().id(), "0.12.0");
-    assertThat(act(job, lease -> new LeaseAction.Park(lease, "")))
-        .isInstanceOf(LeaseAction.WaitRefused.class);
-    assertThat(act(job, LeaseAction.Renew::new)).isEqualTo(DONE);
-
-    restartStandbyAs("0.13.0");
-    assertThat(act(job, lease -> new LeaseAction.Park(lease, ""))).isEqualTo(DONE);
-  }
-
-  @Test
   void waitsBeyondThePoolsMemoryEachEndOnTimeWithFewScans() {
     limits = new ClaimLimits(1, 4000, 1000);
     begin();
@@ -447,13 +428,6 @@ class JobsTest {
 
   private SimNode standby() {
     return scenario.node(master.id().equals("master-0") ? "master-1" : "master-0");
-  }
-
-  private void restartStandbyAs(String version) {
-    standby().kill();
-    standby().setVersion(version);
-    standby().start();
-    scenario.pass(Duration.ofSeconds(10));
   }
 
   private void useActiveMaster() {

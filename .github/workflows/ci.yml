@@ -51,6 +51,7 @@ jobs:
           distribution: temurin
           java-version: "25"
           cache: maven
+      - uses: ./.github/actions/maven
       - uses: ./.github/actions/runtimes
       - name: Install micromamba, with which the tests get their S3 servers
         run: |
@@ -75,6 +76,7 @@ jobs:
           distribution: temurin
           java-version: "25"
           cache: maven
+      - uses: ./.github/actions/maven
       - uses: ./.github/actions/runtimes
       - run: mvn -B -ntp verify
 
@@ -90,6 +92,7 @@ jobs:
           distribution: temurin
           java-version: "25"
           cache: maven
+      - uses: ./.github/actions/maven
       - run: mvn -B -ntp -Plint,sbom validate
       - uses: google/osv-scanner-action/osv-scanner-action@b063649de1d90608953d3544d68935524358a428 # v2.8.1
         with:
@@ -111,6 +114,7 @@ jobs:
           distribution: temurin
           java-version: "25"
           cache: maven
+      - uses: ./.github/actions/maven
       - uses: ./.github/actions/runtimes
       - name: Install Helm 3, Helm 4 and Skaffold
         working-directory: ${{ runner.temp }}

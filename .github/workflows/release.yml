@@ -37,6 +37,7 @@ jobs:
           distribution: temurin
           java-version: "25"
           cache: maven
+      - uses: ./.github/actions/maven
       - uses: ./.github/actions/runtimes
       - id: names
         run: |
@@ -84,6 +85,7 @@ jobs:
           distribution: temurin
           java-version: "25"
           server-id: github
+      - uses: ./.github/actions/maven
       - run: |
           for module in client/java testcontainers; do
             mvn -B -ntp -f "$module" deploy -DaltDeploymentRepository="github::https://maven.pkg.github.com/$GITHUB_REPOSITORY"
@@ -119,6 +121,7 @@ jobs:
         with:
           distribution: temurin
           java-version: "25"
+      - uses: ./.github/actions/maven
       - run: mvn -B -ntp -f testcontainers verify -Ddocker -Dreplog.image="$IMAGE"
       - run: echo "$PASSWORD" | docker login "$REGISTRY" --username "$REGISTRY_USER" --password-stdin
         env:

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -32,6 +33,18 @@ class WorkflowsTest {
   void aReleaseWaitsForAllChecks() throws IOException {
     assertThat(Files.readString(Path.of(".github", "workflows", "release.yml"), UTF_8))
         .contains("  checks:\n    uses: ./.github/workflows/ci.yml", "  build:\n    needs: checks");
+  }
+
+  /** The poms refuse the Maven of the runners' images. */
+  @Test
+  void eachJobThatInstallsJavaAlsoInstallsMaven() throws IOException {
+    for (String name : List.of("ci.yml", "release.yml")) {
+      String workflow = Files.readString(Path.of(".github", "workflows", name), UTF_8);
+      assertThat(workflow.split("\n  (?=[\\w-]+:\n)", -1))
+          .filteredOn(job -> job.contains("setup-java") || job.contains("mvn "))
+          .isNotEmpty()
+          .allMatch(job -> job.split("mvn ", 2)[0].contains("uses: ./.github/actions/maven"));
+    }
   }
 
   /** Without micromamba, {@code .ci/run} fails. */

@@ -1,0 +1,16 @@
+name: maven
+description: Installs the release of Maven that the poms require, because the runners' images have an older one
+
+runs:
+  using: composite
+  steps:
+    - shell: bash
+      working-directory: ${{ runner.temp }}
+      env:
+        VERSION: 3.10.3
+        SHA512: 7d3df2acfb4fd2a6e0e2bd19509e336484cc7c205e6c26bdba4cf5656a6513ee64d97e8de0350eb484b8e905c9b4b0058b9a14086293fed788599b593a3c16ff
+      run: |
+        curl -fsSLo maven.tar.gz "https://repo.maven.apache.org/maven2/org/apache/maven/apache-maven/$VERSION/apache-maven-$VERSION-bin.tar.gz"
+        echo "$SHA512  maven.tar.gz" | shasum -a 512 --check
+        tar -xzf maven.tar.gz
+        echo "$PWD/apache-maven-$VERSION/bin" >>"$GITHUB_PATH"

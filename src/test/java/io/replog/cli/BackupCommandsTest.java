@@ -655,13 +655,39 @@ class BackupCommandsTest {
     Files.write(file, out.toByteArray());
     stubClusterLog("");
     node.answers(201, JSON, "{\"sequence\":1}");
-    node.answers(201, JSON, "{\"sequence\":2}");
     allIsCommitted();
 
     assertThat(replog("import", file.toString(), "--renumber")).as(err.toString()).isZero();
-    assertThat(err.toString().lines().filter(line -> line.startsWith("Warning")))
+    assertThat(err.toString().lines().filter(line -> line.contains("lacks the beginning")))
         .map(line -> line.replaceAll(".* the stream (.*), so .*", "$1"))
         .containsExactly("fork", "halved", "old");
+  }
+
+  @Test
+  void anImportLeavesOutTheRestOfACommitThatBeganBeforeTheFile() throws IOException {
+    StreamRow stock = exportedStream("stock", null);
+    StreamFrame commit = new StreamFrame(log.size() + 1L);
+    StreamBody secret = StreamBody.of("secret".getBytes(UTF_8), false);
+    commit.append(stock, secret, RowChange.NONE);
+    StreamRow order = commit.create(StreamRow.of("order", 2, stock.settings(), null, 0));
+    commit.append(order, secret, RowChange.NONE);
+    exported(commit);
+    exported("plain", null);
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    for (Entry entry : log.subList(3, log.size())) {
+      new EntryJsonLine(entry, out.size() == 0 ? log.get(2).hash() : null).write(out);
+    }
+    Files.write(file, out.toByteArray());
+    stubClusterLog("");
+    node.answers(201, JSON, "{\"sequence\":1}");
+    allIsCommitted();
+
+    assertThat(replog("import", file.toString(), "--renumber")).as(err.toString()).isZero();
+    assertThat(node.requests())
+        .anyMatch(request -> request.body().contains("plain"))
+        .noneMatch(request -> request.body().contains("secret"));
+    assertThat(err.toString())
+        .contains("rest of that write, up to entry 5", "beginning of the stream order");
   }
 
   /** Exports an append; without a row, one frame that also creates the stream. */

@@ -53,10 +53,11 @@ import picocli.CommandLine.Parameters;
           + " compaction stays off, set replog.streams.enabled=false also for a file without"
           + " streams.",
       "",
-      "The command exits with 1 if the cluster has lost the first append of a stream. It"
-          + " also names each stream whose beginning the file lacks, but cannot name a stream that"
-          + " has no entry in the file at all. If the file ends in the middle of a write to a"
-          + " stream, the command leaves that write out and fails. Repeat the export and the"
+      "The command exits with 1 if the cluster has lost the first append of a stream. It also names"
+          + " each stream whose beginning the file lacks, but cannot name a stream that has no"
+          + " entry in the file at all. If the file begins in the middle of a write to streams, the"
+          + " command leaves that write out and warns. If the file ends in the middle of a write to"
+          + " a stream, the command leaves that write out and fails. Repeat the export and the"
           + " import before you enable streams again."
     })
 public final class ImportCommand extends ReplogCommand {
@@ -94,6 +95,12 @@ public final class ImportCommand extends ReplogCommand {
         throw new CommandFailedException(
             "imported up to entry %d, but %s is incomplete, so streams may be missing. Repeat the export, and import it into an empty cluster"
                 .formatted(last, name()));
+      }
+      if (source.lastLeftOut() > 0) {
+        err.printf(
+            "Warning: %s begins inside a write to streams; the import has left out the rest of that"
+                + " write, up to entry %d%n",
+            name(), source.lastLeftOut());
       }
       for (String stream : source.cutStreams()) {
         err.printf(

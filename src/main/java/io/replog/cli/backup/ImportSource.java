@@ -57,6 +57,8 @@ final class ImportSource {
   /** True while the entries may be the end of a stream frame that began before the file. */
   private boolean mayEndFrame = true;
 
+  private long lastLeftOut;
+
   /**
    * @param renumber whether the file may begin after entry 1
    */
@@ -78,23 +80,11 @@ final class ImportSource {
       numbers.insertBefore(requireNonNull(last).sequence() + 1);
       return KeptFrames.changed(last, StreamEntry.KEY, ImportMark.deletion());
     }
-    Entry entry = afterMark == null ? entries.next() : afterMark;
+    Entry entry = afterMark == null ? read() : afterMark;
     afterMark = null;
     last = entry;
     if (entry == null) {
       return null;
-    }
-    if (lines.isCompacted() && !renumber) {
-      throw new CommandFailedException(
-          name
-              + " is the export of a compacted log, which has holes; use --renumber to give its"
-              + " messages new sequences");
-    }
-    if (lines.firstSequence() != 1 && !renumber) {
-      throw new CommandFailedException(
-          ("%s begins with entry %d, not with entry 1; use --renumber to give its messages new"
-                  + " sequences")
-              .formatted(name, entry.sequence()));
     }
     if (restOfFrame > 0 && entry.key() != null) {
       throw new CommandFailedException(
@@ -110,10 +100,10 @@ final class ImportSource {
     if (beginsStreamFrame(entry)) {
       restOfFrame = StreamEntry.frameLength(entry.payload());
     }
-    mayEndFrame &= !lines.isCompacted();
     // a kept append may belong to a deleted stream
-    if (lines.isCompacted() ? !lines.isBeforeLog() : lines.firstSequence() > 1) {
-      note(entry);
+    if (isInsideFrame()
+        && (lines.isCompacted() ? !lines.isBeforeLog() : lines.firstSequence() > 1)) {
+      note(StreamEntry.decode(entry.sequence(), entry.payload()));
     }
     if (lines.isCompacted() && isInsideFrame()) {
       entry =
@@ -159,13 +149,49 @@ final class ImportSource {
         .toList();
   }
 
-  private void note(Entry logged) {
-    mayEndFrame &= logged.key() == null;
-    if (restOfFrame == 0 && !mayEndFrame) {
-      return;
+  /** Returns the last sequence of a stream frame that began before the file, or 0. */
+  long lastLeftOut() {
+    return lastLeftOut;
+  }
+
+  /**
+   * Returns the next entry of the file, but not the rest of a frame that began before it. Those
+   * entries would become messages, which no erasure removes.
+   */
+  private @Nullable Entry read() throws IOException {
+    for (Entry entry = entries.next(); entry != null; entry = entries.next()) {
+      if (!renumber) {
+        requireOwnSequences(entry);
+      }
+      mayEndFrame &= entry.key() == null && lines.firstSequence() > 1 && !lines.isCompacted();
+      StreamEntry rest = mayEndFrame ? StreamEntry.decode(entry.sequence(), entry.payload()) : null;
+      if (rest == null) {
+        mayEndFrame = false;
+        return entry;
+      }
+      note(rest);
+      numbers.dropFirst();
+      lastLeftOut = entry.sequence();
     }
-    StreamEntry entry = StreamEntry.decode(logged.sequence(), logged.payload());
-    mayEndFrame &= entry != null;
+    return null;
+  }
+
+  private void requireOwnSequences(Entry entry) {
+    if (lines.isCompacted()) {
+      throw new CommandFailedException(
+          name
+              + " is the export of a compacted log, which has holes; use --renumber to give its"
+              + " messages new sequences");
+    }
+    if (lines.firstSequence() != 1) {
+      throw new CommandFailedException(
+          ("%s begins with entry %d, not with entry 1; use --renumber to give its messages new"
+                  + " sequences")
+              .formatted(name, entry.sequence()));
+    }
+  }
+
+  private void note(@Nullable StreamEntry entry) {
     if (entry == null) {
       return;
     }

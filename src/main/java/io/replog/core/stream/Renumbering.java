@@ -55,6 +55,11 @@ public final class Renumbering {
     wholeFrom = Math.min(wholeFrom, sequence);
   }
 
+  /** Takes back the first of the entries that {@link #addAllFrom} has added. */
+  public void dropFirst() {
+    wholeFrom++;
+  }
+
   /** Leaves one number free before a sequence. */
   public void insertBefore(long sequence) {
     insertions.add(sequence);

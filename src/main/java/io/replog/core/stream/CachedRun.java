@@ -1,6 +1,7 @@
 package io.replog.core.stream;
 
 import java.util.Arrays;
+import java.util.List;
 
 /**
  * Consecutive appends of one stream in the {@link ReadCache}, in one array and in the form of a
@@ -110,6 +111,14 @@ final class CachedRun {
     int length = position(to) - position(from);
     System.arraycopy(data, position(from), body, at, length);
     return at + length;
+  }
+
+  /** Adds an item for each append that {@link #copy} puts into a body with the same arguments. */
+  void itemize(long from, long to, int at, List<Page.Item> items) {
+    int shift = at + separator - position(from);
+    for (long n = Math.max(from, start.n()); n < Math.min(to, end()); n++) {
+      items.add(new Page.Item(offset(n + 1), position(n) + shift, (int) length(n, n + 1)));
+    }
   }
 
   private int position(long n) {

@@ -47,7 +47,7 @@ public record Page(
   }
 
   /** Like {@link #joined}, and keeps the bounds of each append. */
-  public static Page itemized(Links.Page read, boolean isJson, boolean isFromArchive) {
+  static Page itemized(Links.Page read, boolean isJson, boolean isFromArchive) {
     List<Item> items = new ArrayList<>(read.appends().size());
     int at = 0;
     for (byte[] data : read.appends()) {

@@ -1,5 +1,7 @@
 package io.replog.core.stream;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.replog.core.stream.CachedRun.Place;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
@@ -23,21 +25,43 @@ public final class ReadCache {
    * The page that a reader wants.
    *
    * @param from null to begin with the {@code last} appends
+   * @param end where a page of history ends; null for a page that is read forwards
+   * @param isItemized whether the page needs {@link Page#items}
    */
   public record Request(
-      StreamRow row, @Nullable Offset from, long last, int maxAppends, long maxBytes) {
+      StreamRow row,
+      @Nullable Offset from,
+      long last,
+      int maxAppends,
+      long maxBytes,
+      @Nullable Offset end,
+      boolean isItemized) {
+    public Request(StreamRow row, @Nullable Offset from, long last, int maxAppends, long maxBytes) {
+      this(row, from, last, maxAppends, maxBytes, null, false);
+    }
+
+    /** Asks for the page of {@link Links#pageBefore}. */
+    public static Request endingAt(StreamRow row, Offset end, int maxAppends, long maxBytes) {
+      return new Request(row, null, maxAppends, maxAppends, maxBytes, end, false);
+    }
+
+    public Request itemized() {
+      return new Request(row, from, last, maxAppends, maxBytes, end, true);
+    }
+
     /** Returns the number of appends before the page, if the log has them all. */
     long before() {
       Offset at = checked();
       return at != null
           ? at.n()
-          : Math.max(row.floor().n(), from == null ? row.end().n() - last : 0);
+          : Math.max(
+              row.floor().n(), from == null ? requireNonNullElse(end, row.end()).n() - last : 0);
     }
 
     /** Returns an early one of the entries that the page needs, as far as the row names them. */
     public long neededSequence() {
       long before = before();
-      if (before >= row.end().n()) {
+      if (end != null || before >= row.end().n()) {
         return Long.MAX_VALUE;
       }
       int oldestAfter = 0;
@@ -56,6 +80,9 @@ public final class ReadCache {
     private <E extends Exception> Links.Page readFrom(
         Links.Lookup<E> log, @Nullable LongAppends longAppends)
         throws UnreadableStreamException, E {
+      if (end != null) {
+        return Links.pageBefore(row, end, maxAppends, maxBytes, log);
+      }
       Offset at = checked();
       return at == null
           ? Links.lastPage(row, row.end().n() - before(), maxAppends, maxBytes, log)
@@ -104,24 +131,31 @@ public final class ReadCache {
   public synchronized @Nullable Page find(Request request, int maxCopyBytes) {
     StreamRow row = request.row();
     Offset checked = request.checked();
+    Offset end = request.end();
     long before = request.before();
-    if (before >= row.end().n()) {
+    if (end != null && (before >= end.n() || end.n() > row.end().n())) {
+      return null;
+    } else if (before >= row.end().n()) {
       return checked == null || checked.equals(row.end()) ? Page.atEnd(row) : null;
     }
-    long count = Math.min(request.maxAppends(), row.end().n() - before);
+    long count = Math.min(request.maxAppends(), requireNonNullElse(end, row.end()).n() - before);
     List<CachedRun> found = adjacentRuns(row, before, before + count, request.maxBytes());
-    while (count > 1 && length(found, before, before + count) > request.maxBytes()) {
+    while (end == null && count > 1 && length(found, before, before + count) > request.maxBytes()) {
       count /= 2;
     }
+    long length = length(found, before, before + count);
     if (found.isEmpty()
         || found.getLast().end() < before + count
         || row.floor().hides(before + 1, found.getFirst().bytesUpTo(before + 1))
         || (checked != null && !checked.equals(found.getFirst().offset(before)))
-        || length(found, before, before + count) > maxCopyBytes) {
+        || (end != null && !end.equals(found.getLast().offset(end.n())))
+        // the limit of a page of history counts the stored form, which may be base64
+        || (end != null && length + length / 3 + 4 > request.maxBytes())
+        || length > maxCopyBytes) {
       return null;
     }
     hits++;
-    return copy(found, before, (int) count, row.isJson());
+    return copy(found, before, (int) count, row.isJson(), request.isItemized());
   }
 
   /** Returns a page from the cache, or else from the log. */
@@ -139,7 +173,11 @@ public final class ReadCache {
     }
     long logStart = firstSequence.getAsLong();
     Links.Page read = request.readFrom(log, known);
-    Page page = Page.joined(read, request.row().isJson(), log.usesArchive());
+    boolean isJson = request.row().isJson();
+    Page page =
+        request.isItemized()
+            ? Page.itemized(read, isJson, log.usesArchive())
+            : Page.joined(read, isJson, log.usesArchive());
     synchronized (this) {
       if (resets == resetsBefore && !page.isEmpty()) {
         misses++;
@@ -216,12 +254,17 @@ public final class ReadCache {
     return length;
   }
 
-  private Page copy(List<CachedRun> found, long from, int count, boolean isJson) {
+  private Page copy(
+      List<CachedRun> found, long from, int count, boolean isJson, boolean isItemized) {
     long to = from + count;
     found.removeIf(run -> run.start.n() >= to);
     byte[] body = new byte[(int) length(found, from, to) + (isJson ? count + 1 : 0)];
+    List<Page.Item> items = isItemized ? new ArrayList<>(count) : List.of();
     int at = 0;
     for (CachedRun run : found) {
+      if (isItemized) {
+        run.itemize(from, to, at, items);
+      }
       at = run.copy(from, to, body, at);
       touch(run);
     }
@@ -238,7 +281,7 @@ public final class ReadCache {
         last.bytesUpTo(to),
         0,
         false,
-        List.of());
+        items);
   }
 
   /**

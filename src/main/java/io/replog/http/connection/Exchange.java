@@ -210,7 +210,8 @@ public abstract class Exchange {
 
   /** Returns whether the connection closes after the response. */
   final boolean isLast() {
-    return !keepAlive || (response != null && response.getHeaders().contains("Connection"));
+    return !keepAlive
+        || (response != null && "close".equals(response.getHeaders().get("Connection")));
   }
 
   /** Sends what there is of the response. Returns whether it has sent a whole response. */
@@ -265,6 +266,8 @@ public abstract class Exchange {
       head.headers().remove(HttpHeaderNames.TRANSFER_ENCODING);
     } else if (!staysOpen && HttpUtil.isKeepAlive(head)) {
       HttpUtil.setKeepAlive(head, false);
+    } else if (staysOpen && isHead) { // without this header, undici closes the connection
+      head.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.KEEP_ALIVE);
     }
     if (cluster != null) {
       head.headers().set(ClusterHeader.NAME, cluster);

@@ -57,8 +57,7 @@ public final class StreamPages {
 
   /**
    * Reads a page that ends at or before the row's end. Only a page at that end is empty, or one
-   * before the stream's beginning. Pages of history bypass the cache, which serves the readers at
-   * the end.
+   * before the stream's beginning.
    *
    * @param isItemized whether the page needs {@link Page#items}
    * @param reserve see {@link EntryLookup#reserving}
@@ -72,22 +71,16 @@ public final class StreamPages {
       boolean isItemized,
       LongConsumer reserve,
       BooleanSupplier isWanted) {
-    Request request;
-    switch (start) {
-      case Start.Last(long last) -> request = new Request(row, null, last, maxAppends, maxBytes);
-      case Start.At(Offset from) -> request = new Request(row, from, 0, maxAppends, maxBytes);
-      case Start.Before(long appends, Start position) -> {
-        Offset end = position instanceof Start.At(Offset at) ? at : row.end();
-        int count = (int) Math.min(appends, maxAppends);
-        Walk backwards =
-            entries -> itemized(row, Links.pageBefore(row, end, count, maxBytes, entries), entries);
-        return walk(row, Long.MAX_VALUE, backwards, reserve, isWanted);
-      }
-    }
-    if (isItemized) {
-      Walk forwards = entries -> itemized(row, request.readFrom(entries), entries);
-      return walk(row, request.neededSequence(), forwards, reserve, isWanted);
-    }
+    Request plain =
+        switch (start) {
+          case Start.Last(long last) -> new Request(row, null, last, maxAppends, maxBytes);
+          case Start.At(Offset from) -> new Request(row, from, 0, maxAppends, maxBytes);
+          case Start.Before(long appends, Start position) -> {
+            Offset end = position instanceof Start.At(Offset at) ? at : row.end();
+            yield Request.endingAt(row, end, (int) Math.min(appends, maxAppends), maxBytes);
+          }
+        };
+    Request request = isItemized ? plain.itemized() : plain;
     Page cached = cache.find(request, MemoryBudget.MAX_CHUNK_BYTES);
     return cached == null
         ? walk(request, reserve, isWanted)
@@ -147,9 +140,5 @@ public final class StreamPages {
           }
         },
         isWanted);
-  }
-
-  private static Page itemized(StreamRow row, Links.Page read, EntryLookup entries) {
-    return Page.itemized(read, row.isJson(), entries.usesArchive());
   }
 }

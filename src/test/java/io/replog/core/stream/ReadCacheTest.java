@@ -102,6 +102,20 @@ class ReadCacheTest {
   }
 
   @Test
+  void aReaderOfTheNewestAppendsReadsTheLogOnce() {
+    StreamRow row = create("s", TEXT, null);
+    for (int i = 0; i < 300; i++) {
+      row = append(row, i + "x".repeat(3000));
+      Request request = Request.endingAt(row, row.end(), 10, 1 << 20).itemized();
+      if (i >= 20) {
+        assertThat(cached(request)).isEqualTo(uncached(request));
+      }
+    }
+    assertThat(cache.stats().misses()).isEqualTo(1);
+    assertThat(cache.stats().hits()).isEqualTo(279);
+  }
+
+  @Test
   void aCutFreesWhatItHides() {
     StreamRow row = append(create("s", TEXT, null), "secret");
     assertThat(cached(whole(row))).endsWith("secret");
@@ -193,7 +207,11 @@ class ReadCacheTest {
           default -> recentRow(60).end();
         };
     int maxBytes = random.nextBoolean() ? 1 << 20 : random.nextInt(1, 500);
-    return new Request(row, from, random.nextInt(20), random.nextInt(1, 40), maxBytes);
+    Request request =
+        random.nextInt(3) == 0
+            ? Request.endingAt(row, from == null ? row.end() : from, random.nextInt(20), maxBytes)
+            : new Request(row, from, random.nextInt(20), random.nextInt(1, 40), maxBytes);
+    return random.nextBoolean() ? request.itemized() : request;
   }
 
   private StreamRow recentRow(int among) {
@@ -202,12 +220,7 @@ class ReadCacheTest {
 
   private String cached(Request request) {
     try {
-      Page page = cache.read(request, log);
-      return page.appends()
-          + " "
-          + page.next()
-          + page.bytesUpToNext()
-          + new String(page.body(), ISO_8859_1);
+      return describe(cache.read(request, log));
     } catch (UnreadableStreamException e) {
       return e.getMessage();
     }
@@ -215,20 +228,28 @@ class ReadCacheTest {
 
   private String uncached(Request asked) {
     try {
+      StreamRow row = asked.row();
       long last = asked.from() == null ? asked.last() : Long.MAX_VALUE;
-      Links.Page page =
-          asked.from() == null || asked.from().equals(Offset.BEGINNING)
-              ? Links.lastPage(asked.row(), last, asked.maxAppends(), asked.maxBytes(), log)
-              : Links.page(asked.row(), asked.from(), asked.maxAppends(), asked.maxBytes(), log);
-      byte[] body = StreamBody.join(page.appends(), asked.row().isJson());
-      return page.appends().size()
-          + " "
-          + page.next()
-          + page.bytesUpToNext()
-          + new String(body, ISO_8859_1);
+      Links.Page page;
+      if (asked.end() != null) {
+        page = Links.pageBefore(row, asked.end(), asked.maxAppends(), asked.maxBytes(), log);
+      } else if (asked.from() == null || asked.from().equals(Offset.BEGINNING)) {
+        page = Links.lastPage(row, last, asked.maxAppends(), asked.maxBytes(), log);
+      } else {
+        page = Links.page(row, asked.from(), asked.maxAppends(), asked.maxBytes(), log);
+      }
+      return describe(
+          asked.isItemized()
+              ? Page.itemized(page, row.isJson(), false)
+              : Page.joined(page, row.isJson(), false));
     } catch (UnreadableStreamException e) {
       return e.getMessage();
     }
+  }
+
+  private static String describe(Page page) {
+    return List.of(page.appends(), page.start(), page.next(), page.bytesUpToNext(), page.items())
+        + new String(page.body(), ISO_8859_1);
   }
 
   private static Request whole(StreamRow row) {

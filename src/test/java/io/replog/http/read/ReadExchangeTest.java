@@ -73,6 +73,40 @@ class ReadExchangeTest {
   }
 
   @Test
+  void pagesOfHistoryAndOfSingleAppendsComeFromTheCache() {
+    streams.append("s", "b");
+    String[] token = {"Authorization", "Bearer " + TOKEN};
+
+    assertThat(api.get(PATH + "?before=now&last=10", token).body()).isEqualTo("ab");
+    assertThat(api.get(PATH + "?before=now&last=1&show=appends", token).body())
+        .contains("\"offset\":\"0000000000000002-", "Yg==")
+        .doesNotContain("YQ==");
+    assertThat(api.get(PATH + "?offset=-1&show=appends", token).body())
+        .containsSubsequence("YQ==", "Yg==");
+
+    MeterRegistry meters = api.bean(MeterRegistry.class);
+    assertThat(meters.get(Meters.STREAMS_CACHE_MISSES).functionCounter().count()).isEqualTo(1);
+    assertThat(meters.get(Meters.STREAMS_CACHE_HITS).functionCounter().count()).isEqualTo(3);
+  }
+
+  /** Unless the response says so, undici closes its connection after a HEAD. */
+  @Test
+  void theResponseToAHeadSaysWhetherTheConnectionStays() throws IOException {
+    try (Socket client = api.connect()) {
+      var out = client.getOutputStream();
+      out.write(request("HEAD", "", TOKEN, "\r\n"));
+      out.write(request("HEAD", "-absent", TOKEN, "\r\n"));
+      out.write(request("HEAD", "", NARROW, "\r\n"));
+      out.write(request("HEAD", "", TOKEN, "Connection: close\r\n\r\n"));
+
+      assertThat(new String(client.getInputStream().readAllBytes(), UTF_8).split("(?=HTTP/1.1 )"))
+          .extracting(
+              one -> one.replaceFirst("(?is)HTTP/1.1 (\\d+).*\nconnection: (\\S+).*", "$1 $2"))
+          .containsExactly("200 keep-alive", "404 keep-alive", "403 keep-alive", "200 close");
+    }
+  }
+
+  @Test
   void liveReadsEndAtOnceWhenTheirTokenIsRemoved() throws IOException {
     try (Socket poll = api.connect();
         Socket events = api.connect()) {
@@ -101,8 +135,12 @@ class ReadExchangeTest {
   }
 
   private static byte[] get(String query, String token, String rest) {
-    return "GET %s%s HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer %s\r\n%s"
-        .formatted(PATH, query, token, rest)
+    return request("GET", query, token, rest);
+  }
+
+  private static byte[] request(String method, String query, String token, String rest) {
+    return "%s %s%s HTTP/1.1\r\nHost: localhost\r\nAuthorization: Bearer %s\r\n%s"
+        .formatted(method, PATH, query, token, rest)
         .getBytes(UTF_8);
   }
 }

@@ -65,25 +65,26 @@ public record ForgettingChecks(ForgettingModel model, MemoryStore store, Splitta
     if (!found.equals(expected)) {
       throw new Violation("F1", row + " gives " + found + ", not " + expected);
     }
-    checkHistory(row, stream, log);
+    checkHistory(row, stream, cache, log);
   }
 
   /** Pages backwards to the floor, and reads each page forwards again from its start. */
-  private static void checkHistory(StreamRow row, Plain stream, WholeLog log) {
+  private static void checkHistory(StreamRow row, Plain stream, ReadCache cache, WholeLog log) {
     var entries = log.lookup(Reach.LONG_ARCHIVE);
     int size = 1 << Math.floorMod(row.anchor() + row.end().n(), 7);
     List<String> found = new ArrayList<>();
     try {
-      Links.Page page = Links.pageBefore(row, row.end(), size, Links.PAGE_BYTES, entries);
-      while (!page.appends().isEmpty()) {
+      Page page = cache.read(before(row, row.end(), size), entries);
+      while (!page.isEmpty()) {
         Links.Page first = Links.page(row, page.start(), 1, 0, entries);
-        if (!first.next().equals(page.ends().getFirst())) {
+        if (!first.next().equals(page.items().getFirst().end())) {
           throw new Violation("F1", row + " has a page that does not begin at " + page.start());
         }
-        for (int i = page.ends().size() - 1; i >= 0; i--) {
-          found.add(page.ends().get(i) + " " + new String(page.appends().get(i), ISO_8859_1));
+        for (Page.Item item : page.items().reversed()) {
+          found.add(
+              item.end() + " " + new String(page.body(), item.from(), item.length(), ISO_8859_1));
         }
-        page = Links.pageBefore(row, page.start(), size, Links.PAGE_BYTES, entries);
+        page = cache.read(before(row, page.start(), size), entries);
       }
     } catch (UnreadableStreamException e) {
       throw new Violation("F1", row + " has no page before " + found, e);
@@ -96,6 +97,10 @@ public record ForgettingChecks(ForgettingModel model, MemoryStore store, Splitta
     if (!found.reversed().equals(expected)) {
       throw new Violation("F1", row + " gives " + found + " backwards, not " + expected);
     }
+  }
+
+  private static ReadCache.Request before(StreamRow row, Offset end, int appends) {
+    return ReadCache.Request.endingAt(row, end, appends, Links.PAGE_BYTES).itemized();
   }
 
   /** Reads a stream after so many appends, or after its floor. */

@@ -304,7 +304,7 @@ export class Cluster {
     if ("value" in sent.result) return sent;
     const { error, isUnknown, isBarred } = sent.result;
     if (error instanceof UnavailableError || isBarred || isRefusal(error, 401, 500)) return sent;
-    // A node of 0.12.0, a proxy or a signed token does not know or allow the route. A proxy may also answer with a page and 200.
+    // A proxy or a signed token does not allow the route. A proxy may also answer with a page and 200.
     this.#sharing?.suspend(url);
     return isUnknown ? { ...sent, result: absence(url, new Error(error.message)) } : undefined;
   }

@@ -144,7 +144,7 @@ function poolPath(reader: string, prefix: string): string {
   return `/v1/pools/${pathOf(reader)}`;
 }
 
-/** A master of 0.12.0 has no counts of waits and losses. */
-function poolOf(wire: Partial<Pool>): Pool {
-  return { deferred: 0, parked: 0, dropped: 0, behind: [], ...wire } as Pool;
+/** Only the response about one pool has streams. */
+function poolOf(wire: Pool): Pool {
+  return { ...wire, behind: wire.behind ?? [] };
 }

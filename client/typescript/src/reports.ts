@@ -21,8 +21,6 @@ export const LAST_WAIT_MS = 5000;
 const PATIENCE_TO_END_MS = 2000;
 /** After these, the job runs again. */
 const MISHAPS_TO_STORE = 5;
-/** The longest pause that a master of 0.12.0 takes. */
-const HOUR_MS = 3_600_000;
 
 export class Reporter {
   readonly #worker: Reporting;
@@ -54,11 +52,7 @@ export class Reporter {
   async fail(text: string, cause?: unknown): Promise<void> {
     const { attempt = 1 } = this.#claimed;
     this.warn(`attempt ${attempt} has failed: ${text}`, cause);
-    const failure = { action: "fail", error: shortened(text), pauseMs: this.#pauseAfter(attempt) };
-    if (isRefusal(await this.#endLease(failure), 400) && (failure.pauseMs ?? 0) > HOUR_MS) {
-      this.warn("the master refuses so long a pause, so the job pauses for an hour");
-      await this.#endLease({ ...failure, pauseMs: HOUR_MS });
-    }
+    await this.#endLease({ action: "fail", error: shortened(text), pauseMs: this.#pauseAfter(attempt) });
   }
 
   store(): Promise<void> {
@@ -99,13 +93,10 @@ export class Reporter {
     }
   }
 
-  /** Returns the error of which it has warned. */
-  async #endLease(action: Action): Promise<unknown> {
+  async #endLease(action: Action): Promise<void> {
     const signal = AbortSignal.timeout(LAST_WAIT_MS + PATIENCE_TO_END_MS); // a slow handler may return after the halt
-    return this.#tell(action, { patienceMs: PATIENCE_TO_END_MS, timeoutMs: 5000, signal }).catch((error: unknown) => {
-      if (isRefusal(error, 409)) return undefined; // the lease has ended already
-      this.warn(`the master did not get the ${action.action}: ${textOf(error)}`);
-      return error;
+    await this.#tell(action, { patienceMs: PATIENCE_TO_END_MS, timeoutMs: 5000, signal }).catch((error: unknown) => {
+      if (!isRefusal(error, 409)) this.warn(`the master did not get the ${action.action}: ${textOf(error)}`); // after a 409, the lease has ended already
     });
   }
 

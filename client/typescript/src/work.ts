@@ -42,7 +42,6 @@ export interface Worker<T> extends WorkOptions {
 /** A drain waits for the open claim, so that it can release the page. */
 const CLAIM_WAIT_MS = 2000;
 const MAX_PAGES = 256;
-const SINGLE_CLAIMS_MS = 60_000;
 const TICK_MS = 50;
 const YIELDS = "the handler is a generator, so a call does not run it; remove its * and its yield";
 
@@ -101,21 +100,11 @@ function claimer<T>(worker: Worker<T>, givesUp: () => boolean, signal: AbortSign
   const { cluster, reader, prefix, leaseMs, limit = 1, maxAttempts } = worker;
   const path = `/v1/claims/${pathOf(reader)}`;
   const onMishap = (error: ReplogError) => cluster.warn(`the worker cannot claim: ${error.message}`, error.cause);
-  const claim = (pages?: number) => {
+  return (most) => {
+    const pages = most > 1 ? Math.min(most, MAX_PAGES) : undefined;
     const query = { prefix, lease: leaseMs, limit, wait: CLAIM_WAIT_MS, pages, maxAttempts };
     const parse = (answer: Answer) => (answer.status === 204 ? [] : pages ? documentOf<{ pages: WirePage[] }>(answer, "pages").pages : [documentOf<WirePage>(answer, "name")]);
     return cluster.send("POST", path, { query, timeoutMs: 20_000, patienceMs: Infinity, waitsForFirstNode: true, givesUp, onMishap, signal }, parse);
-  };
-  let singleUntil = 0;
-  return async (most) => {
-    if (most === 1 || performance.now() < singleUntil) return claim();
-    try {
-      return await claim(Math.min(most, MAX_PAGES));
-    } catch (error) {
-      if (!isRefusal(error, 400)) throw error;
-      singleUntil = performance.now() + SINGLE_CLAIMS_MS; // a master of 0.12.0 refuses the parameter; any other refusal comes again
-      return [];
-    }
   };
 }
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { test } from "node:test";
-import { connect, direct, eventually, html, isShared, problem, relay, streamsOf, writesOf } from "./support.js";
+import { connect, direct, eventually, html, isShared, relay, streamsOf, writesOf } from "./support.js";
 
 const isClaim = ({ url }) => url.startsWith("/v1/claims/");
 const isFinish = (request) => isShared(request) || request.method === "PUT";
@@ -76,15 +76,6 @@ test("a failure that ends the worker waits for the other handlers", async (t) =>
   const handler = () => eventually(() => requests.length > 1).then(() => streamsOf(1));
   await assert.rejects(connect({ urls: url }).work("r", prefix, handler, { concurrency: 3 }), { status: 403 });
   assert.equal(requests.filter(isFinish).flatMap(writesOf).length, 2);
-});
-
-test("a master that refuses the parameter pages gets single claims", async (t) => {
-  const { prefix } = await jobsOf(4, 1);
-  const { url, requests } = await relay(t, ({ url }) => (url.includes("pages=") ? problem(400, "invalid-request") : undefined));
-  const client = connect({ urls: url });
-  let started = 0;
-  await client.work("r", prefix, () => (++started === 4 && client.drain(), eventually(() => started === 4)), { concurrency: 4 });
-  assert.deepEqual([requests.filter(isClaim).map(pagesOf), client.warnings], [[4, 1, 1, 1, 1], []]);
 });
 
 test("wrong options end the worker", async () => {

@@ -110,16 +110,6 @@ test("a refused wait is a failure with that cause", async (t) => {
   assert.match((await inState(name, "failing")).error, /has not taken the defer: .*Stream-Expires-At/);
 });
 
-test("beside an older master, a park is a failure, and a pause lasts at most an hour", async (t) => {
-  const name = await streamOf("a");
-  const { url } = await relay(t, ({ url, body }) => (/"park"|"pauseMs":7200000|maxAttempts/.test(url + body) ? problem(400, "invalid-request") : undefined));
-  await assert.rejects(connect({ urls: url }).work("r", name, fail, { maxAttempts: 3, concurrency: 2 }), { status: 400 });
-  startWorker(t, name, (job) => job.park("why"), { urls: url, pauseMs: () => 7_200_000 });
-  const { error, retryInMs } = await inState(name, "failing");
-  assert.match(error, /has not taken the park: invalid-request/);
-  assertNear(retryInMs, 3_600_000);
-});
-
 test("after a bad pause function, the master chooses the pause", async (t) => {
   const [names, { url, requests }] = [await streamsOf(4), await relay(t)];
   const [prefix, pauses] = [names[0].slice(0, -1), [fail, () => undefined, () => NaN, () => -1]];

@@ -1,5 +1,5 @@
-// The public API of the TypeScript package in version 0.12.0, as tsc has declared it. Never change it.
-// signToken comes from "replog/sign", and Follower, Producer and Watcher are only types.
+// The public API of the TypeScript package in version 0.13.0, as tsc has declared it. Never change it.
+// signToken comes from "replog/sign", and Follower, Pools, Producer and Watcher are only types.
 // StreamInfo and StreamDetails include the members of their base, which the package does not export.
 export interface AppendOptions extends CallOptions {
     at?: string;
@@ -27,12 +27,14 @@ export interface MessageOptions extends CallOptions {
     key?: string;
 }
 export declare class Client {
+    readonly pools: Pools;
     constructor(options?: ClientOptions);
     get url(): string;
     create(name: string, options?: CreateOptions): Promise<void>;
     fork(source: string, name: string, options?: ForkOptions): Promise<string>;
     append(name: string, value: unknown, options?: CreatingOptions): Promise<string>;
     appendAll(name: string, values: Iterable<unknown>, options?: Omit<CreatingOptions, "contentType">): Promise<string>;
+    commit(writes: Iterable<Write>, options?: CallOptions): Promise<(string | undefined)[]>;
     producer<T = unknown>(name: string, options?: ProducerOptions): Producer<T>;
     read<T = unknown>(name: string, options: LastOptions | LimitOptions): Promise<HistoryPage<T>>;
     read<T = unknown>(name: string, offset: string | undefined, options: LimitOptions): Promise<HistoryPage<T>>;
@@ -47,13 +49,29 @@ export declare class Client {
     closeStream(name: string, options?: CallOptions): Promise<string>;
     delete(name: string, options?: CallOptions): Promise<void>;
     follow<T = unknown>(streams: string | Iterable<string> | ReadonlyMap<string, string> | Record<string, string>, options?: FollowOptions): Follower<T>;
-    work<T = unknown>(reader: string, prefix: string, handler: (job: Job<T>) => unknown, options?: WorkOptions): Promise<void>;
+    work<T = unknown>(reader: string, prefix: string, handler: (job: ClaimedJob<T>) => unknown, options?: WorkOptions): Promise<void>;
     drain(graceMs?: number): void;
     appendMessage(text: string, options?: MessageOptions): Promise<number>;
     readMessages(start?: number, options?: CallOptions & {
         concern?: "local" | "majority" | "linearizable";
     }): AsyncGenerator<Message, void>;
 }
+export interface StreamWrite {
+    stream: string;
+    append?: readonly unknown[] | ArrayBufferView | ArrayBuffer | string;
+    at?: string;
+    create?: boolean | StreamSettings;
+    close?: boolean;
+    key?: string;
+    contentType?: string;
+}
+export interface PositionWrite {
+    stream: string;
+    reader: string;
+    from: string;
+    position: string;
+}
+export type Write = StreamWrite | PositionWrite;
 export interface StreamSettings {
     contentType?: string;
     ttlMs?: number;
@@ -79,6 +97,7 @@ export declare class ReplogError extends Error {
     readonly stream?: string | undefined;
     name: string;
     readonly stored?: number;
+    readonly failed?: ReadonlyMap<number, ReplogError>;
     constructor(message: string, problem?: Problem | undefined, stream?: string | undefined, options?: {
         cause?: unknown;
     });
@@ -94,6 +113,9 @@ export declare class OffsetMismatchError extends ReplogError {
     name: string;
 }
 export declare class StreamClosedError extends ReplogError {
+    name: string;
+}
+export declare class JobLostError extends ReplogError {
     name: string;
 }
 export declare class TokenError extends ReplogError {
@@ -155,6 +177,20 @@ export interface StreamDetails {
     maxBytes?: number;
     maxAgeMs?: number;
 }
+export interface Job<T = unknown> extends Page<T> {
+    attempt: number;
+    signal: AbortSignal;
+}
+export interface ClaimedJob<T = unknown> extends Job<T> {
+    readonly defer: (options: DeferOptions) => void;
+    readonly park: (reason: string) => void;
+    readonly finish: (writes: Iterable<Write>, options?: CallOptions) => Promise<(string | undefined)[]>;
+}
+export interface DeferOptions {
+    delayMs?: number;
+    until?: Date;
+    wakeOnAppend?: boolean;
+}
 export interface KeepOptions extends CallOptions {
     at?: string;
 }
@@ -168,6 +204,7 @@ export interface ClientOptions {
     token?: string | (() => string | Promise<string>);
     patienceMs?: number;
     fetch?: (url: string, init: RequestInit) => Promise<Response>;
+    shareRequests?: boolean;
     onWarning?: (text: string, cause?: unknown) => void;
 }
 export interface CallOptions {
@@ -182,6 +219,49 @@ export interface Page<T = unknown> {
     offset: string;
     closed: boolean;
     skipped: number;
+}
+export interface Pool {
+    reader: string;
+    prefix: string;
+    streams: number;
+    appends: number;
+    running: number;
+    failing: number;
+    deferred: number;
+    parked: number;
+    dropped: number;
+    idleWorkers: number;
+    oldestWaitMs: number;
+    behind: PoolStream[];
+}
+export interface PoolStream {
+    name: string;
+    from: string;
+    lag: number;
+    state: "waiting" | "running" | "failing" | "deferred" | "parked" | "gone";
+    attempt: number;
+    error?: string;
+    failedAlone?: boolean;
+    sinceMs: number;
+    retryInMs?: number;
+}
+export interface ShowOptions extends CallOptions {
+    state?: "failing" | "deferred" | "parked";
+}
+export interface SkipOptions extends CallOptions {
+    force?: boolean;
+}
+export interface Skipped<T = unknown> {
+    offset: string;
+    page?: Page<T>;
+}
+export interface Pools {
+    list(options?: CallOptions): Promise<Pool[]>;
+    show(reader: string, prefix: string, options?: ShowOptions): Promise<Pool>;
+    retry(reader: string, prefix: string, options?: CallOptions): Promise<number>;
+    retryStream(reader: string, stream: string, from: string, options?: CallOptions): Promise<void>;
+    skip<T = unknown>(reader: string, stream: string, from: string, options?: SkipOptions): Promise<Skipped<T>>;
+    forget(reader: string, prefix: string, options?: CallOptions): Promise<void>;
 }
 export interface Message {
     sequence: number;
@@ -211,13 +291,12 @@ export type Change = {
 export interface Watcher extends AsyncIterable<Change> {
     [Symbol.asyncIterator](): AsyncGenerator<Change, void>;
 }
-export interface Job<T = unknown> extends Page<T> {
-    attempt: number;
-    signal: AbortSignal;
-}
 export interface WorkOptions {
+    concurrency?: number;
     leaseMs?: number;
     limit?: number;
+    maxAttempts?: number;
+    pauseMs?: (attempt: number) => number;
     timeLimitMs?: number;
     signal?: AbortSignal;
 }

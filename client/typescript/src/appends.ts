@@ -1,14 +1,15 @@
 // Appends to streams exactly once, and in the order of the calls.
 import type { Call, Cluster } from "./cluster.js";
 import { type Confirmation, Continuity, confirmationOf } from "./continuity.js";
-import { type StreamSettings, createStream, requireType, settingsOf } from "./creation.js";
-import { OutcomeUnknownError, ReplogError, StreamClosedError, UnavailableError, hasStatus, isRefusal, named } from "./errors.js";
+import { type Creation, type StreamSettings, createStream, creationOf, refusesCall, requireType } from "./creation.js";
+import { OutcomeUnknownError, ReplogError, StreamClosedError, hasStatus, isRefusal, named } from "./errors.js";
+import { randomId } from "./ids.js";
 import type { CallOptions } from "./options.js";
 import type { Answer } from "./outcomes.js";
-import { NOW, atOf, offsetOf, pathOf, poll } from "./pages.js";
-import { Producer } from "./producer.js";
+import { BEGINNING, NOW, atOf, offsetOf, pathOf, poll } from "./pages.js";
+import { type Numbers, Producer } from "./producer.js";
 import { Queue } from "./queue.js";
-import { type Content, JSON_TYPE, idOfKey } from "./values.js";
+import { type Content, idOfKey } from "./values.js";
 import { isWorkerd } from "./workerd.js";
 import { appendOf } from "./writes.js";
 
@@ -45,15 +46,13 @@ interface Sending {
   at?: string;
   keyId?: string;
   /** With these, the append creates an absent stream. */
-  settings?: StreamSettings;
+  creation?: Creation;
   /** Of a producer. */
   continuity?: Continuity;
 }
 
 const FENCED = "urn:replog:problem:producer-fenced";
 const MAX_ID_BYTES = 200;
-/** No limit of a node or a proxy refuses a body of this length. */
-const SHORT_BODY = 16_384;
 const MAX_UNSEEN_FAILURES = 1000;
 const SWEEP_MS = 1000;
 
@@ -65,8 +64,6 @@ export class Appends {
   /** The watched producers that have failed, with their streams, the oldest first. */
   readonly #failed = new Map<WatchedProducer, string>();
   #lastSweep = 0;
-  /** The last creation for an append has made a new stream. */
-  #expectsNewStreams = false;
 
   constructor(cluster: Cluster) {
     this.#cluster = cluster;
@@ -149,23 +146,14 @@ export class Appends {
 
   async append(name: string, content: Content, options: CreatingOptions): Promise<string> {
     const { key, create, signal } = options;
-    const [at, keyId, settings] = [atOf(name, options), idOfKey(name, key), settingsOf(name, create)];
-    requireType(name, settings, content.type);
+    const [at, keyId, creation] = [atOf(name, options), idOfKey(name, key), creationOf(name, create)];
+    requireType(name, creation, content.type);
     return this.inTurn(name, signal, async (call) => {
-      const { offset, isDuplicate } = await this.send(name, content, { at, keyId, settings }, call).catch((error: unknown) => {
-        if (!keyId || keyId.length <= MAX_ID_BYTES || !hasStatus(error, 400, 431) || error instanceof OutcomeUnknownError) throw error;
-        const text = `the key has ${keyId.length} bytes in percent-encoding, but at most ${MAX_ID_BYTES} are allowed; use a hash of it`;
-        throw new ReplogError(named(name, text), error.problem, name);
-      });
+      const { offset, isDuplicate } = await this.send(name, content, { at, keyId, creation }, call);
       // A duplicate gets the stream's end. A caller that went on from there would overlook the appends of others.
-      if (at && isDuplicate) return keyId ? at : this.#offsetAfterAppend(name, at, call.signal);
+      if (at && isDuplicate && offset !== BEGINNING) return keyId ? at : this.#offsetAfterAppend(name, at, call.signal);
       return offset;
     });
-  }
-
-  /** Returns a random key, which the master may forget once the client repeats its call no more. */
-  drawKey(): string {
-    return this.#producer.drawId();
   }
 
   continuityOf(name: string): Continuity {
@@ -173,86 +161,93 @@ export class Appends {
   }
 
   /** Appends once. Call it only in the turn of the stream. */
-  async send(name: string, content: Content, sending: Sending, call: Call): Promise<Stored> {
-    const { body, type } = content;
-    const { at, keyId, continuity } = sending;
-    let { settings } = sending;
-    const path = `/v1/stream/${pathOf(name)}`;
-    if (settings && !this.#cluster.seen.has(name)) call = await this.#createAhead(name, content, sending, call);
-    let numbers = keyId ? { id: keyId, epoch: 0, number: 0 } : this.#producer.take(name);
-    let wasSeen = this.#cluster.seen.has(name);
-    const beforeForgetting = () => (wasSeen ||= this.#cluster.seen.has(name));
-    // only then does a repetition or a fence show that somebody else has this id
-    const isSentOnce = () => !keyId && !call.doubt?.elapsedMs && !call.doubt?.mayBeResent;
-    let [conflict, hasNewId] = [undefined as ReplogError | undefined, false];
-    let stored: Stored;
-    for (let isInDoubt = false; ; call = { ...call, turn: call.turn && { ...call.turn, outage: undefined } }) {
-      if (continuity) await continuity.beforeAppend(numbers, call);
-      const { id, epoch, number } = numbers;
-      const headers = { "Content-Type": type, "If-Match": at, "Producer-Id": id, "Producer-Epoch": `${epoch}`, "Producer-Seq": `${number}` };
-      try {
-        stored = await this.#cluster.send("POST", path, { ...call, headers, body, asShared: appendOf(name, content, at, numbers), isInDoubt, beforeForgetting }, storedOf);
-        break;
-      } catch (error) {
-        isInDoubt = error instanceof OutcomeUnknownError;
-        // If the stream has existed, a lost attempt may be stored in it, and a consumer may have read it before the deletion.
-        if (settings && isRefusal(error, 404) && !(isInDoubt && wasSeen)) {
-          conflict = await this.#createIfAbsent(name, { ...settings, contentType: settings.contentType ?? type }, { ...call, isInDoubt });
-          settings = undefined;
-        } else if (conflict && !isInDoubt && isRefusal(error, 404)) {
-          throw conflict;
-        } else if (isRefusal(error, 403) && error.problem.type === FENCED && isSentOnce() && !hasNewId) {
-          hasNewId = true;
-          this.#producer.takeNewId(name);
-          numbers = this.#producer.beginEpoch(name);
-        } else if (isInDoubt || number === 0 || error instanceof StreamClosedError || !isRefusal(error, 400, 409)) {
-          throw error;
-        }
-        if (numbers.number > 0) numbers = this.#producer.beginEpoch(name); // the stream is new, or may have forgotten the number; any other refusal comes again
-      }
-    }
-    if (stored.isDuplicate && isSentOnce()) {
-      this.#producer.takeNewId(name);
-      const causes = "Either a proxy has sent the request twice, or a copy of this process from the same snapshot has used the number";
-      throw new OutcomeUnknownError(named(name, `the outcome is unknown: the stream has had this append's number before. ${causes}`), undefined, name);
-    }
-    if (!keyId) this.#producer.noteStored(name, numbers);
-    if (continuity) await continuity.afterAppend(numbers, stored, call);
-    return stored;
-  }
-
-  /** Creates a stream for a producer without values. As for an append, a stream with other settings will do. */
-  async ensure(name: string, settings: StreamSettings, call: Call): Promise<void> {
-    const conflict = await this.#createIfAbsent(name, settings, call);
-    if (!conflict) return;
-    await this.#cluster.send("GET", `/v1/stream/${pathOf(name)}`, { query: { offset: NOW }, stream: name, lane: "writes", signal: call.signal }, offsetOf).catch((error: unknown) => {
-      throw isRefusal(error, 404) ? conflict : error;
-    });
+  send(name: string, content: Content, sending: Sending, call: Call): Promise<Stored> {
+    const { at, keyId, creation, continuity } = sending;
+    const create = creation && { ...creation, contentType: creation.contentType ?? content.type, call: randomId() };
+    const post = (numbers: Numbers) => (create ? this.#postCreating(name, content, at, numbers, create, call) : this.#post(name, content, at, numbers, call));
+    if (!continuity) return this.once(name, keyId, call, post);
+    let last: Numbers;
+    const checked = (numbers: Numbers) => continuity.beforeAppend((last = numbers), call).then(() => post(numbers));
+    return this.once(name, keyId, call, checked).then((stored) => continuity.afterAppend(last, stored, call).then(() => stored));
   }
 
   /**
-   * Saves the round trip that would find the stream absent, while concurrent appends go to new streams. Leaves out each append
-   * that a new stream might refuse, and leaves a refused creation to the append, which may not need it. Returns the rules for the append.
+   * Stores an append or a commit once, with the key's numbers or with the client's next ones in the stream. Call it only in the turn of the stream.
+   * `refusalIn` finds the error of that stream's write in the error of a commit.
    */
-  async #createAhead(name: string, { body, type }: Content, { at, keyId = "", settings }: Sending, call: Call): Promise<Call> {
-    const isValid = type === JSON_TYPE && typeof body === "string" && body !== "[]" && body.length <= SHORT_BODY && at === undefined && keyId.length <= MAX_ID_BYTES;
-    if (!this.#expectsNewStreams || !isValid || this.#queues.size === 1 || !this.#cluster.isSharing) return call;
-    this.#expectsNewStreams = await createStream(this.#cluster, name, settings ?? {}, { ...call, isWrite: false }).catch((error: unknown) => {
-      if (error instanceof UnavailableError || !(error instanceof ReplogError)) throw error;
-      return false;
-    });
-    return { ...call, turn: call.turn && { ...call.turn, outage: undefined } };
+  async once<T extends { isDuplicate: boolean }>(
+    name: string,
+    keyId: string | undefined,
+    call: Call,
+    post: (numbers: Numbers) => Promise<T>,
+    refusalIn = (error: unknown) => error,
+  ): Promise<T> {
+    if (keyId) return post({ id: keyId, epoch: 0, number: 0 }).catch((error: unknown) => Promise.reject(withLengthOfKey(name, keyId, error)));
+    // only then does a repetition or a fence show that somebody else has this id
+    const isSentOnce = () => !call.doubt?.elapsedMs && !call.doubt?.mayBeResent;
+    for (let numbers = this.#producer.take(name), hasNewId = false; ; numbers = this.#producer.beginEpoch(name)) {
+      let stored: T;
+      try {
+        stored = await post(numbers);
+      } catch (error) {
+        const refusal = refusalIn(error);
+        if (isRefusal(refusal, 403) && refusal.problem.type === FENCED && isSentOnce() && !hasNewId) {
+          hasNewId = true;
+          this.#producer.takeNewId(name);
+        } else if (error instanceof OutcomeUnknownError || numbers.number === 0 || refusal instanceof StreamClosedError || !isRefusal(refusal, 400, 409)) {
+          throw error;
+        }
+        continue; // the stream is new, or may have forgotten the number; any other refusal comes again
+      }
+      if (stored.isDuplicate && isSentOnce()) {
+        this.#producer.takeNewId(name);
+        const causes = "Either a proxy has sent the request twice, or a copy of this process from the same snapshot has used the number";
+        throw new OutcomeUnknownError(named(name, `the outcome is unknown: the stream has had this append's number before. ${causes}`), undefined, name);
+      }
+      this.#producer.noteStored(name, numbers);
+      return stored;
+    }
   }
 
-  /** Returns a conflict: somebody else was first with other settings, or the cluster refuses these. */
-  async #createIfAbsent(name: string, settings: StreamSettings, call: Call): Promise<ReplogError | undefined> {
+  /** Creates a stream for a producer without values. As for an append, a stream with other settings will do. */
+  ensure(name: string, creation: Creation, call: Call): Promise<unknown> {
+    const lookUp = () => this.#cluster.send("GET", `/v1/stream/${pathOf(name)}`, { query: { offset: NOW }, stream: name, lane: "writes", signal: call.signal }, offsetOf);
+    return this.#createFor(name, creation, call, (isRefused) => (isRefused ? lookUp() : Promise.resolve("")));
+  }
+
+  #post(name: string, content: Content, at: string | undefined, numbers: Numbers, call: Call, create?: Creation, mayShare = true): Promise<Stored> {
+    const { id, epoch, number } = numbers;
+    const headers = { "Content-Type": content.type, "If-Match": at, "Producer-Id": id, "Producer-Epoch": `${epoch}`, "Producer-Seq": `${number}`, "Replog-Create": create && asciiOf(create) };
+    const inDoubt = create && ((callAgeMs: number) => ({ headers: { ...headers, "Replog-Create": asciiOf({ ...create, callAgeMs }) } }));
+    const asShared = mayShare ? appendOf(name, content, at, numbers, create) : undefined;
+    return this.#cluster.send("POST", `/v1/stream/${pathOf(name)}`, { ...call, headers, body: content.body, asShared, inDoubt }, storedOf);
+  }
+
+  /** A node of 0.13.0 refuses `call` in a shared request, and ignores the header Replog-Create. */
+  async #postCreating(name: string, content: Content, at: string | undefined, numbers: Numbers, create: Creation, call: Call, mayShare = true): Promise<Stored> {
     try {
-      this.#expectsNewStreams = await createStream(this.#cluster, name, settings, { ...call, turn: undefined, isWrite: false });
-      return undefined;
+      return await this.#post(name, content, at, numbers, call, create, mayShare);
     } catch (error) {
-      if (!isRefusal(error, 409)) throw error;
-      return error;
+      if (error instanceof OutcomeUnknownError) throw error;
+      if (mayShare && refusesCall(error)) return this.#postCreating(name, content, at, numbers, create, call, false);
+      if (!isRefusal(error, 404)) throw error;
     }
+    // the new stream would refuse a number above 0
+    if (numbers.number > 0) Object.assign(numbers, this.#producer.beginEpoch(name));
+    return this.#createFor(name, { ...create, call: undefined }, call, () => this.#post(name, content, at, numbers, call));
+  }
+
+  /** Creates a stream and uses it. After a 409, somebody else was first with other settings, or else the cluster refuses these. */
+  async #createFor<T>(name: string, creation: Creation, call: Call, use: (isRefused: boolean) => Promise<T>): Promise<T> {
+    try {
+      await createStream(this.#cluster, name, creation, { ...call, turn: undefined, isWrite: false });
+    } catch (conflict) {
+      if (!isRefusal(conflict, 409)) throw conflict;
+      return use(true).catch((error: unknown) => {
+        throw isRefusal(error, 404) && !(error instanceof OutcomeUnknownError) ? conflict : error;
+      });
+    }
+    return use(false);
   }
 
   /** Falls back to `at`, with which the caller's next conditional append fails and reads again. */
@@ -260,6 +255,18 @@ export class Appends {
     const [page] = await poll(this.#cluster, new Map([[name, at]]), { query: { wait: 0, limit: 1 }, lane: "reads", signal }).catch(() => []);
     return page?.status === 200 && !page.skipped ? page.next : at;
   }
+}
+
+/** Names the cause if a node has refused a long key. */
+function withLengthOfKey(name: string, keyId: string, error: unknown): Error {
+  if (keyId.length <= MAX_ID_BYTES || !hasStatus(error, 400, 431) || error instanceof OutcomeUnknownError) return error as Error;
+  const text = `the key has ${keyId.length} bytes in percent-encoding, but at most ${MAX_ID_BYTES} are allowed; use a hash of it`;
+  return new ReplogError(named(name, text), error.problem, name);
+}
+
+/** Returns JSON that a header can carry. */
+function asciiOf(value: object): string {
+  return JSON.stringify(value).replace(/[^ -~]/g, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
 
 function storedOf(answer: Answer): Stored {

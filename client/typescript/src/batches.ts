@@ -2,7 +2,7 @@
 import type { Appends, CreatingOptions } from "./appends.js";
 import type { Call } from "./cluster.js";
 import type { Continuity } from "./continuity.js";
-import { type StreamSettings, requireType, settingsOf } from "./creation.js";
+import { type Creation, creationOf, requireType } from "./creation.js";
 import { OutcomeUnknownError, ReplogError, isRefusal, named, textOf } from "./errors.js";
 import { watchExit } from "./exit.js";
 import { type CallOptions, signalOf } from "./options.js";
@@ -59,7 +59,7 @@ export class Producer<T = unknown> {
   readonly #appends: Appends;
   readonly #name: string;
   readonly #warn: (text: string, cause?: unknown) => void;
-  readonly #settings: StreamSettings | undefined;
+  readonly #creation: Creation | undefined;
   readonly #signal: AbortSignal | undefined;
   readonly #namedType: string | undefined;
   readonly #continuity: Continuity;
@@ -89,9 +89,9 @@ export class Producer<T = unknown> {
     [this.#appends, this.#name, this.#signal, this.#warn] = [appends, name, signal, warn];
     if (!(Number.isFinite(intervalMs) && intervalMs >= 0)) throw new RangeError(`intervalMs must be a number from 0, not ${intervalMs}`);
     [this.#continuity, this.#intervalMs] = [appends.continuityOf(name), intervalMs];
-    this.#settings = settingsOf(name, create);
-    this.#namedType = contentType ?? this.#settings?.contentType;
-    if (this.#namedType !== undefined) requireType(name, this.#settings, this.#namedType);
+    this.#creation = creationOf(name, create);
+    this.#namedType = contentType ?? this.#creation?.contentType;
+    if (this.#namedType !== undefined) requireType(name, this.#creation, this.#namedType);
   }
 
   /**
@@ -135,7 +135,7 @@ export class Producer<T = unknown> {
    */
   async close(options: CallOptions = {}): Promise<void> {
     signalOf("close", options);
-    if (this.#settings && this.#sent === 0 && !this.#isClosed) this.#begin();
+    if (this.#creation && this.#sent === 0 && !this.#isClosed) this.#begin();
     this.#isClosed = true;
     await this.flush(options);
   }
@@ -168,9 +168,9 @@ export class Producer<T = unknown> {
     [this.#isAppending, this.#leftAt] = [true, performance.now()];
     try {
       const [content, continuity] = [this.#join(batch.parts), this.#continuity];
-      const settings = continuity.hasStored ? undefined : this.#settings;
-      if (content.body.length > 0) await this.#appends.send(this.#name, content, { settings, continuity }, call);
-      else if (settings) await this.#appends.ensure(this.#name, { ...settings, contentType: settings.contentType ?? content.type }, call);
+      const creation = continuity.hasStored ? undefined : this.#creation;
+      if (content.body.length > 0) await this.#appends.send(this.#name, content, { creation, continuity }, call);
+      else if (creation) await this.#appends.ensure(this.#name, { ...creation, contentType: creation.contentType ?? content.type }, call);
     } catch (error) {
       this.#isAppending = false;
       return this.#fail(error);

@@ -1,7 +1,7 @@
 import { Appends, type CreatingOptions } from "./appends.js";
 import { Producer, type ProducerOptions } from "./batches.js";
 import { type Call, Cluster } from "./cluster.js";
-import { type Write, commit, listOf } from "./commits.js";
+import { type CommitOptions, type Write, commit, listOf } from "./commits.js";
 import { type ForkOptions, SETTINGS, type StreamSettings, createStream, forkStream, settingsOf } from "./creation.js";
 import { OutcomeUnknownError, isRefusal } from "./errors.js";
 import { type FollowOptions, Follower } from "./follow.js";
@@ -16,6 +16,7 @@ import { BEGINNING, NOW, type Page, atOf, offsetOf, pathOf } from "./pages.js";
 import { Pools } from "./pools.js";
 import { type Message, read, readMessages } from "./reads.js";
 import { Repetitions } from "./repetitions.js";
+import type { Time } from "./times.js";
 import { JSON_TYPE, encode, encodeAll, kindOf } from "./values.js";
 import { type WatchOptions, Watcher } from "./watch.js";
 import { type WorkOptions, work } from "./work.js";
@@ -57,8 +58,8 @@ export class Client {
 
   /** Creates a stream, unless it exists with the same settings. */
   async create(name: string, options: CreateOptions = {}): Promise<void> {
-    const { contentType, ttlMs, maxAppends, maxBytes, maxAgeMs, signal } = known("create", options, ...SETTINGS, "signal");
-    await this.#appends.inTurn(name, signal, (call) => createStream(this.#cluster, name, { contentType, ttlMs, maxAppends, maxBytes, maxAgeMs }, call));
+    const creation = settingsOf(name, known("create", options, ...SETTINGS, "signal"));
+    await this.#appends.inTurn(name, options.signal, (call) => createStream(this.#cluster, name, creation, call));
   }
 
   /**
@@ -68,9 +69,8 @@ export class Client {
    * producers.
    */
   async fork(source: string, name: string, options: ForkOptions = {}): Promise<string> {
-    const { ttlMs, signal } = known("fork", options, "at", "ttlMs", "signal");
-    const at = atOf(name, options);
-    return this.#appends.inTurn(name, signal, (call) => forkStream(this.#cluster, source, name, { at, ttlMs }, call));
+    const [creation, at] = [settingsOf(name, known("fork", options, "at", "ttlMs", "signal")), atOf(name, options)];
+    return this.#appends.inTurn(name, options.signal, (call) => forkStream(this.#cluster, source, name, at, creation, call));
   }
 
   /**
@@ -87,7 +87,7 @@ export class Client {
    */
   async append(name: string, value: unknown, options: CreatingOptions = {}): Promise<string> {
     known("append", options, "at", "key", "create", "contentType", "signal");
-    return this.#appends.append(name, encode(name, value, options.contentType ?? settingsOf(name, options.create)?.contentType), options);
+    return this.#appends.append(name, encode(name, value, options.contentType ?? (options.create as StreamSettings | undefined)?.contentType ?? undefined), options);
   }
 
   /**
@@ -100,15 +100,17 @@ export class Client {
   }
 
   /**
-   * Stores up to 100 writes exactly once, all of them or none. Each stream may have one append. Returns the end of each write's stream;
-   * a position has none, and no write has one if the master recognizes the commit as a repetition.
+   * Stores up to 100 writes exactly once, all of them or none. Each stream may have one append.
    * A refusal throws the error of its first failed write, whose `failed` has them all.
+   *
+   * Returns an offset for each write: the end of its stream, or a reader's new position. After a repetition, a write with `at` returns that
+   * `at`, so the result is always safe to use as the next `at`.
    *
    * If a signal ends a commit, that commit can still arrive after a later append.
    */
-  async commit(writes: Iterable<Write>, options: CallOptions = {}): Promise<(string | undefined)[]> {
-    const signal = signalOf("commit", options);
-    return (await commit(this.#cluster, this.#appends, listOf(writes), signal)).offsets;
+  async commit(writes: Iterable<Write>, options: CommitOptions = {}): Promise<string[]> {
+    known("commit", options, "key", "signal");
+    return commit(this.#cluster, this.#appends, listOf(writes), options);
   }
 
   /** Returns a producer, which appends many values to one stream with few requests. Close it, or its last values may be lost. */
@@ -170,7 +172,7 @@ export class Client {
    * Replaces a stream's lifetime. Throws an OutcomeUnknownError if the response is lost and the stream has another lifetime.
    * The client never repeats such a request. A browser does so by itself, and can so undo somebody's later change.
    */
-  async setLifetime(name: string, options: LifetimeOptions): Promise<void> {
+  async setLifetime(name: string, options: LifetimeOptions<Time>): Promise<void> {
     const [lifetime, at] = [lifetimeOf(name, known("setLifetime", options, "ttlMs", "expiresAt", "at", "signal")), atOf(name, options)];
     await this.#appends.inTurn(name, options.signal, (call) => changeLifetime(this.#cluster, name, lifetime, at, call));
   }

@@ -8,7 +8,6 @@ import { Outages } from "./outages.js";
 import { type Answer, type Failure, absence, forStream, outcomeOf } from "./outcomes.js";
 import { type Outage, Queue } from "./queue.js";
 import { Resends, type Write } from "./resends.js";
-import { SeenStreams } from "./seen.js";
 import { type Seat, type SharedRequest, Sharing } from "./sharing.js";
 import { Silence, chunksOf } from "./silence.js";
 import { Tokens } from "./tokens.js";
@@ -28,7 +27,7 @@ export interface Call {
   stream?: string;
   /** Each lane has its own bound on open requests, because its kind may stall alone. Followers and workers have none, and never wait. */
   lane?: "reads" | "writes" | "messages";
-  /** The queue of the stream's writes, and the outage that the call has seen there. */
+  /** The queue of the stream's writes, and the outage that the call has seen there. Only the call's first request inherits that outage. */
   turn?: { queue: Queue; outage: Outage | undefined };
   isWrite?: boolean;
   /** With false, no attempt follows one that may have succeeded. */
@@ -40,10 +39,10 @@ export interface Call {
    * `mayBeResent` says that the runtime may have sent the last attempt twice.
    */
   doubt?: { elapsedMs?: () => number; mayBeResent?: boolean };
-  /** Runs before the client forgets a stream because of a 404. */
-  beforeForgetting?: () => void;
   /** Returns the body for the attempt after a failure. */
-  bodyAfter?: (error: ReplogError, isInDoubt: boolean) => string;
+  bodyAfter?: (error: ReplogError) => string;
+  /** Returns what differs in an attempt that follows one that may have succeeded, from the age of that one. Such an attempt goes alone. */
+  inDoubt?: (ageMs: number) => Pick<Call, "headers" | "body">;
   /** The client drops a longer body, and sets `isTooLong`. */
   mostBytes?: number;
   /** The longest silence. */
@@ -101,7 +100,6 @@ export class Cluster {
   readonly warn: (text: string, cause?: unknown) => void;
   readonly tokens: Tokens;
   readonly patienceMs: number;
-  readonly seen = new SeenStreams();
   /** In the order in which the next call tries them. */
   #urls: string[];
   readonly #fetch: NonNullable<ClientOptions["fetch"]>;
@@ -120,7 +118,7 @@ export class Cluster {
     this.tokens = new Tokens(tokenOf(options));
     this.patienceMs = options.patienceMs ?? 120_000;
     this.#limitsWrites = isWorkerd && options.patienceMs === undefined;
-    const { shareRequests = true } = options;
+    const { shareRequests = !options.fetch } = options;
     if (typeof shareRequests !== "boolean") throw new TypeError(`shareRequests must be true or false, not ${textOf(shareRequests)}`);
     this.#sharing = shareRequests ? new Sharing() : undefined;
     const { fetch: send = (url, init) => fetch(url, init) } = options;
@@ -129,11 +127,6 @@ export class Cluster {
 
   get url(): string {
     return this.#urls[0] ?? "";
-  }
-
-  /** Whether concurrent writes to the next node would share requests. */
-  get isSharing(): boolean {
-    return this.#sharing?.isOpen(this.url) === true;
   }
 
   /** Runs a whole write. On workerd, its signal also aborts before the runtime would stop it. */
@@ -151,14 +144,9 @@ export class Cluster {
     const request = { ...call, method, path, parse, patienceMs: call.patienceMs ?? this.patienceMs, began: Infinity, mishaps: 0 };
     try {
       inherit(request, call.turn?.outage);
-      const value = await this.#repeat(request);
-      if (call.stream) this.seen.note(call.stream, method !== "DELETE" || !path.startsWith("/v1/stream/"));
-      return value;
+      if (call.turn) call.turn.outage = undefined;
+      return await this.#repeat(request);
     } catch (cause) {
-      if (call.stream && isRefusal(cause, 404)) {
-        call.beforeForgetting?.();
-        this.seen.note(call.stream, false);
-      }
       if (!request.isInDoubt) throw cause;
       const isOwn = cause instanceof ReplogError && cause.stream === call.stream;
       const text = isOwn ? cause.message : named(call.stream, textOf(cause));
@@ -187,7 +175,7 @@ export class Cluster {
       if (hasRenewed) continue;
       const now = performance.now();
       const began = (request.began = Math.min(request.began, now));
-      request.body = request.bodyAfter?.(result.error, request.isInDoubt === true) ?? request.body;
+      request.body = request.bodyAfter?.(result.error) ?? request.body;
       this.#hasReachedNode ||= result.wasSent;
       if (result.wasSent || result.isUntrusted || !cause?.status) cause = result.error; // a refusal says more than another node's absence
       // A runtime reads its authorities once, so only a restart helps. Even a follower or a worker ends.
@@ -245,13 +233,16 @@ export class Cluster {
 
   /** Returns nothing if a shared request has stored nothing, and the attempt must go alone. */
   async #attemptInLane<T>(url: string, request: Request<T>, token: string | undefined): Promise<{ value: T } | Failure | undefined> {
-    const { asShared, signal } = request;
+    const { signal } = request;
+    const inDoubt = request.isInDoubt ? request.inDoubt : undefined;
+    const asShared = inDoubt ? undefined : request.asShared;
     const lane = request.lane && this.#lanes[request.lane];
     const place: Seat<SharedResponse> | undefined = await (asShared && this.#sharing?.isOpen(url) ? this.#sharing.enter(url, token, lane, asShared, signal) : lane?.enter(signal));
     try {
       inherit(request, place?.outage);
       // a token or a lane may have taken the time
       if ((request.doubt?.elapsedMs?.() ?? -Infinity) >= request.patienceMs) throw new UnavailableError(named(request.stream, "the patience has ended"), undefined, request.stream);
+      if (inDoubt) Object.assign(request, inDoubt(Math.ceil(request.doubt?.elapsedMs?.() ?? 0)));
       const elapsedMs = stopwatch(request.isWrite === true);
       const sent = await (asShared && place?.shared ? this.#attemptShared(url, request, token, place.shared, asShared) : this.#attempt(url, request, token));
       if (!sent) return undefined;
@@ -297,7 +288,7 @@ export class Cluster {
 
   async #sendShared(url: string, token: string | undefined, writes: string[], signal: AbortSignal): Promise<SharedResponse> {
     const call = { method: "POST", path: "/v1/writes", headers: { "Content-Type": JSON_TYPE }, body: bodyOf(writes), isWrite: true, signal };
-    const sent = await this.#attempt(url, { ...call, parse: (answer) => resultsOf(answer, writes.length) }, token).catch((error: unknown) => {
+    const sent = await this.#attempt(url, { ...call, parse: (answer) => resultsOf(answer, writes.length).results }, token).catch((error: unknown) => {
       if (!endsPrerendering(error)) throw error; // that error concerns only the call that has sent the request
     });
     if (!sent) return undefined;

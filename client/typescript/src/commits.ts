@@ -1,12 +1,20 @@
 // A commit: writes to several streams, of which the cluster stores all or none.
 import type { Appends } from "./appends.js";
 import type { Call, Cluster } from "./cluster.js";
-import { type StreamSettings, numbersOf, requireType, settingsOf } from "./creation.js";
+import { type Creation, type StreamSettings, creationOf, refusesCall, requireType } from "./creation.js";
 import { OutcomeUnknownError, ReplogError, named, textOf } from "./errors.js";
-import { known } from "./options.js";
-import { type Answer, fromJson, refusal } from "./outcomes.js";
+import { randomId } from "./ids.js";
+import { type CallOptions, known } from "./options.js";
+import { type Answer, refusal } from "./outcomes.js";
+import { BEGINNING } from "./pages.js";
+import type { Numbers } from "./producer.js";
 import { type Content, JSON_TYPE, encode, encodeAll, idOfKey, isBytes, isJson, kindOf } from "./values.js";
-import { type Result, answerOf, dataOf, resultsOf } from "./writes.js";
+import { type Result, answerOf, dataOf, producerOf, resultsOf } from "./writes.js";
+
+export interface CommitOptions extends CallOptions {
+  /** A later commit with the same key stores none of its writes. The stream of the first append remembers the key, as for an append. */
+  key?: string;
+}
 
 /** Appends to a stream in a commit, creates it, or closes it. With only `at`, it is a condition on the stream. */
 export interface StreamWrite {
@@ -18,8 +26,6 @@ export interface StreamWrite {
   /** Creates the stream if it does not exist, with these settings. */
   create?: boolean | StreamSettings;
   close?: boolean;
-  /** A later commit with the same key stores nothing, while this stream remembers the key. Only one write may have a key. */
-  key?: string;
   /** The stream's type, if it is neither JSON nor application/octet-stream. */
   contentType?: string;
 }
@@ -34,54 +40,69 @@ export interface PositionWrite {
 
 export type Write = StreamWrite | PositionWrite;
 
-export interface Committed {
-  offsets: (string | undefined)[];
-  /** The master has known the key, so it has stored nothing. */
-  isRepeated: boolean;
+interface Committed {
+  offsets: string[];
+  isDuplicate: boolean;
 }
 
 /** One write on the wire. */
 interface Part {
-  members: { stream: string; create?: object; producer?: object; [member: string]: unknown };
+  members: { stream: string; at?: string; reader?: string; position?: string; [member: string]: unknown };
   content?: Content;
+  creation?: Creation;
 }
 
+const HEADERS = { "Content-Type": JSON_TYPE };
 const REFUSED_ROUTE: Record<number, string | undefined> = {
   403: "the token may not commit, or a proxy refuses POST /v1/writes",
-  404: "the master knows no commits: upgrade the cluster to 0.13.0 or later, and let a proxy pass POST /v1/writes",
+  404: "a proxy does not pass POST /v1/writes, which a commit needs",
   405: "a proxy refuses POST /v1/writes, which a commit needs",
 };
 
-/** The `guard` becomes the last write. The master refuses it in a repetition, so the commit then needs no key. */
-export async function commit(cluster: Cluster, appends: Appends, writes: Write[], signal?: AbortSignal, guard?: PositionWrite): Promise<Committed> {
-  const parts = [...writes, ...(guard ? [guard] : [])].map(partOf);
+/** The `guard` becomes the last write. The master refuses it in a repetition, so the commit then needs neither a producer nor a call. */
+export async function commit(cluster: Cluster, appends: Appends, writes: Write[], { key, signal }: CommitOptions, guard?: PositionWrite): Promise<string[]> {
+  const parts = (guard ? [...writes, guard] : writes).map(partOf);
   if (parts.length === 0) throw new TypeError("a commit needs a write");
   const names = parts.map(({ members }) => members.stream);
-  let keyed = parts.find(({ members }) => members.producer);
-  if (!keyed && !guard) {
-    keyed = parts.find(({ content, members }) => content && !members.create) ?? parts.find(({ content }) => content);
-    if (keyed) keyed.members.producer = producerOf(appends.drawKey());
-  }
-  const body = () => `{"atomic":true,"writes":[${parts.map(jsonOf).join()}]}`;
-  const bodyAfter: Call["bodyAfter"] = (_, isInDoubt) => {
-    if (isInDoubt) delete keyed?.members.create; // a new stream would not know the key, although a consumer may have read and deleted the first one
-    return body();
+  const first = parts.find(({ content }) => content);
+  const keyId = idOfKey(first?.members.stream ?? "", key);
+  if (keyId && !first) throw new TypeError("a commit with a key needs an append, whose stream remembers the key");
+  // a stream that exists knows the producer even if the master has forgotten the call
+  const numbered = guard ? undefined : keyId ? first : (parts.find(({ content, creation }) => content && !creation) ?? first);
+  let callId = !guard && parts.some(({ creation }) => creation) ? randomId() : undefined;
+  const parse = (answer: Answer): Committed => {
+    const { results, repeated = false } = resultsOf(answer, parts.length);
+    return { offsets: parts.map(({ members }, index) => results[index]?.offset || safeOffsetOf(members)), isDuplicate: repeated };
   };
-  const parse = (answer: Answer) => ({ offsets: resultsOf(answer, parts.length).map(({ offset }) => offset), isRepeated: fromJson<{ repeated?: boolean }>(answer.body).repeated === true });
-  return appends.inTurns(names, signal, async (call) => {
+  const post = async (call: Call, numbers?: Numbers, isInDoubt = false): Promise<Committed> => {
+    const bodyAt = (callAgeMs?: number) => {
+      // Without a call, a new stream would take the repetition, although a consumer may have read and deleted the first one.
+      const createOf = (part: Part) => (callId ? part.creation && { ...part.creation, call: callId, callAgeMs } : part === numbered && callAgeMs !== undefined ? undefined : part.creation);
+      return `{"atomic":true,"writes":[${parts.map((part) => jsonOf(part, createOf(part), part === numbered ? numbers : undefined)).join()}]}`;
+    };
     try {
-      const committed = await cluster.send("POST", "/v1/writes", { ...call, headers: { "Content-Type": JSON_TYPE }, body: body(), bodyAfter }, parse);
-      for (const name of names) cluster.seen.note(name, true);
-      return committed;
+      return await cluster.send("POST", "/v1/writes", { ...call, headers: HEADERS, body: bodyAt(), isInDoubt, inDoubt: (ageMs) => ({ body: bodyAt(ageMs) }) }, parse);
     } catch (error) {
       if (!(error instanceof ReplogError)) throw error;
       const failed = failedOf(error, names);
-      // If the runtime has sent the commit twice, the first copy may be what has moved the guard, or a position of a commit without a key.
-      const guards = parts.flatMap(({ members }, index) => ("reader" in members && (guard ? index === parts.length - 1 : !keyed) ? [index] : []));
-      const mayHaveMovedGuard = call.doubt?.mayBeResent === true && guards.some((index) => failed.get(index)?.status === 412);
+      if (callId && refusesCall(error)) {
+        callId = undefined;
+        return post(call, numbers, error instanceof OutcomeUnknownError);
+      }
+      // If the runtime has sent the commit twice, the first copy may be what has moved the guard, or a position of a commit without a producer.
+      const isGuard = (index: number) => (guard ? index === parts.length - 1 : !numbered && parts[index]?.members.reader !== undefined);
+      const mayHaveMovedGuard = call.doubt?.mayBeResent === true && [...failed].some(([index, { status }]) => isGuard(index) && status === 412);
       throw explained(error, failed, error instanceof OutcomeUnknownError || mayHaveMovedGuard);
     }
-  });
+  };
+  const refusalIn = (error: unknown) => numbered && (error as ReplogError | undefined)?.failed?.get(parts.indexOf(numbered));
+  const store = (call: Call) => (numbered ? appends.once(numbered.members.stream, keyId, call, (numbers) => post(call, numbers), refusalIn) : post(call));
+  return (await appends.inTurns(names, signal, store)).offsets;
+}
+
+/** Returns the offset of a stored write whose result has none. As the next `at`, it fails rather than overlook the appends of others. */
+export function safeOffsetOf({ at, position }: { at?: string; position?: string }): string {
+  return position ?? at ?? BEGINNING;
 }
 
 export function listOf(writes: Iterable<Write>): Write[] {
@@ -91,6 +112,7 @@ export function listOf(writes: Iterable<Write>): Write[] {
 
 function partOf(write: Write): Part {
   if (typeof write?.stream !== "string") throw new TypeError("each write of a commit must be an object with the name of a stream");
+  if ((write as CommitOptions).key !== undefined) throw new TypeError(named(write.stream, "key is an option of commit, and covers all its writes; job.finish needs none"));
   if (!("reader" in write)) return changeOf(write);
   const { stream, reader, from, position } = known("a position", write, "stream", "reader", "from", "position");
   for (const [member, text] of Object.entries({ reader, from, position })) requireText(stream, member, text);
@@ -98,14 +120,16 @@ function partOf(write: Write): Part {
 }
 
 function changeOf(write: StreamWrite): Part {
-  const { stream, append, at, create, close, key, contentType } = known("a write", write, "stream", "append", "at", "create", "close", "key", "contentType");
-  const [settings, keyId] = [settingsOf(stream, create), idOfKey(stream, key)];
-  const type = contentType ?? settings?.contentType;
+  const { stream, append, at, create, close, contentType } = known("a write", write, "stream", "append", "at", "create", "close", "contentType");
+  const creation = creationOf(stream, create);
+  const type = contentType ?? creation?.contentType;
   const content = append === undefined ? undefined : contentOf(stream, append, type);
   if (at !== undefined) requireText(stream, "at", at);
-  else if (!content && !settings && !close) throw new TypeError(named(stream, "a write needs append, at, create or close"));
-  const creation = settings && creationOf(stream, settings, content?.type ?? type ?? JSON_TYPE);
-  return { members: { stream, at, create: creation, close: close || undefined, producer: keyId ? producerOf(keyId) : undefined }, content };
+  else if (!content && !creation && !close) throw new TypeError(named(stream, "a write needs append, at, create or close"));
+  const typeOfData = content?.type ?? type ?? JSON_TYPE;
+  requireType(stream, creation, typeOfData);
+  if (creation) creation.contentType ??= typeOfData;
+  return { members: { stream, at, close: close || undefined }, content, creation };
 }
 
 /** The node would take null for a write without a condition. */
@@ -122,23 +146,9 @@ function contentOf(stream: string, data: unknown, type: string | undefined): Con
   return content;
 }
 
-function creationOf(stream: string, settings: StreamSettings, type: string): object {
-  requireType(stream, settings, type);
-  const { contentType = type, ...limits } = settings;
-  for (const [setting, value] of Object.entries(limits)) {
-    // JSON would turn NaN into "no limit"
-    if (value !== undefined && !Number.isFinite(value)) throw new TypeError(named(stream, `${setting} must be a number, not ${textOf(value)}`));
-  }
-  return { contentType, ...Object.fromEntries(Object.entries(numbersOf(settings)).map(([member, text]) => [member, text && Number(text)])) };
-}
-
-function producerOf(id: string): object {
-  return { id, epoch: 0, seq: 0 };
-}
-
-function jsonOf({ members, content }: Part): string {
-  const text = JSON.stringify(members);
-  return content ? `${text.slice(0, -1)},${dataOf(content)}}` : text;
+function jsonOf({ members, content }: Part, create: Creation | undefined, numbers: Numbers | undefined): string {
+  const rest = (create ? `,"create":${JSON.stringify(create)}` : "") + (content ? `,${dataOf(content)}` : "") + (numbers ? `,${producerOf(numbers)}` : "");
+  return `${JSON.stringify(members).slice(0, -1)}${rest}}`;
 }
 
 function failedOf({ problem }: ReplogError, names: string[]): Map<number, ReplogError> {

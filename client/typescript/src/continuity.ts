@@ -2,7 +2,7 @@
 import type { Call, Cluster } from "./cluster.js";
 import { GoneError, OutcomeUnknownError, ReplogError, isRefusal, named, textOf } from "./errors.js";
 import type { Answer } from "./outcomes.js";
-import { offsetOf, pathOf } from "./pages.js";
+import { BEGINNING, offsetOf, pathOf } from "./pages.js";
 import type { Numbers } from "./producer.js";
 
 /** What a node has answered to a stored append. */
@@ -55,6 +55,8 @@ export class Continuity {
 
   /** Keeps the receipt for the next check, which the node renews after a restore that has spared the batch. */
   async #require(batch: Confirmation, { signal, turn }: Call): Promise<void> {
+    // the master has remembered the batch, but its stream no longer does
+    if (batch.offset === BEGINNING) throw new GoneError(named(this.#name, "the stream has lost confirmed appends of this producer"), { status: 410, type: "urn:replog:problem:gone" }, this.#name);
     const query = { offset: batch.offset, "replog-receipt": batch.receipt };
     try {
       const { receipt } = await this.#cluster.send("GET", `/v1/stream/${pathOf(this.#name)}`, { query, stream: this.#name, lane: "writes", turn, signal }, confirmationOf);

@@ -15,7 +15,7 @@ export type { StreamDetails, StreamInfo } from "./info.js";
 export type { KeepOptions, LifetimeOptions } from "./lifetimes.js";
 export type { Change, WatchOptions, Watcher } from "./watch.js";
 export type { Message } from "./reads.js";
-export type { PositionWrite, StreamWrite, Write } from "./commits.js";
+export type { CommitOptions, PositionWrite, StreamWrite, Write } from "./commits.js";
 export type { ClaimedJob, DeferOptions, Job } from "./jobs.js";
 export type { Pool, PoolStream, Pools, ShowOptions, SkipOptions, Skipped } from "./pools.js";
 export type { WorkOptions } from "./work.js";

@@ -1,9 +1,9 @@
 // What a handler gets, and how it says that its job must wait, or ends with a commit.
-import { type Committed, type Write, listOf } from "./commits.js";
+import { type Write, listOf, safeOffsetOf } from "./commits.js";
 import { JobLostError, OutcomeUnknownError, ReplogError, hasStatus, named, textOf } from "./errors.js";
 import { type CallOptions, known, signalOf } from "./options.js";
 import type { Page } from "./pages.js";
-import { kindOf } from "./values.js";
+import { type Duration, type Time, millisecondsOf, timeOf } from "./times.js";
 
 /** A page that a worker has claimed. A handler that names its type, and calls `defer`, `park` or `finish`, needs {@link ClaimedJob}. */
 export interface Job<T = unknown> extends Page<T> {
@@ -13,28 +13,30 @@ export interface Job<T = unknown> extends Page<T> {
   signal: AbortSignal;
 }
 
-/** What a handler gets. */
+/** What a handler gets. A job ends in one way, so `defer`, `park` and `finish` each throw after another one of them. */
 export interface ClaimedJob<T = unknown> extends Job<T> {
   /**
    * Lets the job come again later, if the handler ends without an error. The job holds back its stream meanwhile,
-   * and its attempts begin anew. The last `defer` or `park` counts.
+   * and its attempts begin anew. The last `defer` counts.
    */
-  readonly defer: (options: DeferOptions) => void;
+  readonly defer: (options: DeferOptions<Time, Duration>) => void;
   /** Keeps the job and its stream from all workers until a retry, if the handler ends without an error. */
   readonly park: (reason: string) => void;
   /**
    * Like the client's `commit`, and stores the job's position in the same commit. So the writes happen exactly once.
    * After a refusal, the handler may call it again. Throws a JobLostError if somebody else has done the job.
-   * If a response may be lost and the job is then done, it returns no offsets: the commit may also be another worker's.
+   * If a response may be lost and the job is then done, the commit may also be another worker's.
+   * Each write then returns its own `at`, or else BEGINNING.
    */
-  readonly finish: (writes: Iterable<Write>, options?: CallOptions) => Promise<(string | undefined)[]>;
+  readonly finish: (writes: Iterable<Write>, options?: CallOptions) => Promise<string[]>;
 }
 
 /** Has exactly one of `delayMs` and `until`. */
-export interface DeferOptions {
-  delayMs?: number;
-  /** A time on the master's clock. */
-  until?: Date;
+export interface DeferOptions<T = Date, D = number> {
+  /** Milliseconds, or a Temporal.Duration without months and years. At most 100 years. */
+  delayMs?: D;
+  /** A time on the master's clock: a Date, a Temporal.Instant or a Temporal.ZonedDateTime. */
+  until?: T;
   /** A further append ends the wait too. The job then has the stream's later appends as well. */
   wakeOnAppend?: boolean;
 }
@@ -46,21 +48,19 @@ export interface Action {
 }
 
 /** Commits the writes together with the job's position. */
-type Commit = (writes: Write[], signal?: AbortSignal) => Promise<Committed>;
+type Commit = (writes: Write[], signal?: AbortSignal) => Promise<string[]>;
 
 /** With these, the master refuses the position of a job that another worker has done, or whose stream is gone. */
 export const POSITION_CONFLICTS = [400, 404, 410, 412];
 
 /** What a handler has said about its job. The worker acts on it when the handler has ended. */
 export class Verdict {
-  /** The last `defer` or `park`. */
+  /** The last `defer`, or the `park`. */
   wait: Action | undefined;
   /** The `finish` in progress. */
   finishing: Promise<unknown> | undefined;
   /** A `finish` has succeeded, or has found the job done. */
   isDone = false;
-  /** The master has known the key of the `finish`, so it has stored nothing. */
-  needsPosition = false;
   /** A `finish` may be stored. */
   isInDoubt = false;
   /** Says that somebody else has done the job. */
@@ -81,7 +81,7 @@ export class Verdict {
   /** Adds the methods. They are not enumerable, so that a copy of the job's members is only data. */
   attachTo<T>(job: Job<T>): ClaimedJob<T> {
     return Object.defineProperties(job, {
-      defer: { value: (options: DeferOptions) => this.#note(deferralOf(options)) },
+      defer: { value: (options: DeferOptions<Time, Duration>) => this.#note(deferralOf(options)) },
       park: { value: (reason: string) => this.#note(parkingOf(reason)) },
       finish: { value: (writes: Iterable<Write>, options: CallOptions = {}) => this.#finish(job.stream, writes, options) },
     }) as ClaimedJob<T>;
@@ -92,23 +92,23 @@ export class Verdict {
     this.wait = wait;
   }
 
-  async #finish(stream: string, writes: Iterable<Write>, options: CallOptions): Promise<(string | undefined)[]> {
+  async #finish(stream: string, writes: Iterable<Write>, options: CallOptions): Promise<string[]> {
     this.#requireOpen("finish");
     const finishing = this.#commitAll(stream, listOf(writes), signalOf("finish", options));
     return (this.finishing = finishing.finally(() => (this.finishing = undefined)));
   }
 
-  async #commitAll(stream: string, writes: Write[], signal?: AbortSignal): Promise<(string | undefined)[]> {
+  async #commitAll(stream: string, writes: Write[], signal?: AbortSignal): Promise<string[]> {
     try {
-      const { offsets, isRepeated } = await this.#commit(writes, signal);
-      [this.isDone, this.needsPosition] = [true, isRepeated];
+      const offsets = await this.#commit(writes, signal);
+      this.isDone = true;
       return offsets.slice(0, -1);
     } catch (error) {
       this.isInDoubt ||= error instanceof OutcomeUnknownError;
       const cause = error instanceof ReplogError && error.failed?.get(writes.length);
       if (!hasStatus(cause, ...POSITION_CONFLICTS)) throw error;
       this.isDone = true;
-      if (this.isInDoubt) return writes.map(() => undefined); // the lost commit may be what has moved the position
+      if (this.isInDoubt) return writes.map(safeOffsetOf); // the lost commit may be what has moved the position
       const text = named(stream, "the job is done by another worker, skipped or deleted, so job.finish has stored nothing");
       throw (this.conflict = new JobLostError(text, cause.problem, stream, { cause: error }));
     }
@@ -117,6 +117,7 @@ export class Verdict {
   #requireOpen(call: string): void {
     if (this.isOver) throw new TypeError(`job.${call} comes too late: the handler has ended`);
     if (this.isDone || this.finishing) throw new TypeError(`job.${call} cannot follow job.finish`);
+    if (this.wait && (call !== "defer" || this.wait.action !== "defer")) throw new TypeError(`job.${call} cannot follow job.${this.wait.action}`);
   }
 }
 
@@ -125,16 +126,11 @@ export function shortened(text: string): string {
   return text.slice(0, 1024).replace(/\p{Surrogate}/gu, "?");
 }
 
-function deferralOf(options: DeferOptions): Action {
+function deferralOf(options: DeferOptions<Time, Duration>): Action {
   const { delayMs, until, wakeOnAppend = false } = known("defer", options, "delayMs", "until", "wakeOnAppend");
   if ((delayMs === undefined) === (until === undefined)) throw new TypeError("defer needs exactly one of delayMs and until");
   if (typeof wakeOnAppend !== "boolean") throw new TypeError(`wakeOnAppend must be true or false, not ${textOf(wakeOnAppend)}`);
-  if (delayMs !== undefined) {
-    if (!Number.isFinite(delayMs)) throw new TypeError(`delayMs must be a number, not ${textOf(delayMs)}`);
-    return { action: "defer", delayMs: Math.max(0, Math.ceil(delayMs)), wakeOnAppend };
-  }
-  if (kindOf(until) !== "Date" || Number.isNaN(Number(until))) throw new TypeError(`until must be a valid Date, not ${textOf(until)}`);
-  return { action: "defer", until: until?.toISOString(), wakeOnAppend };
+  return delayMs === undefined ? { action: "defer", until: timeOf("until", until), wakeOnAppend } : { action: "defer", delayMs: millisecondsOf("delayMs", delayMs), wakeOnAppend };
 }
 
 function parkingOf(reason: string): Action {

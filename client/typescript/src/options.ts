@@ -27,6 +27,7 @@ export interface ClientOptions {
   /**
    * With false, each write has a request of its own. By default, concurrent appends, creations and workers' positions share requests
    * to /v1/writes, which a mock of /v1/stream misses, and which a tracer sees in only one of the calls.
+   * With your own `fetch`, the default is false, because that function would run in the context of only one of the calls.
    */
   shareRequests?: boolean;
   /** Learns when an outage begins or its cause changes, when a job fails, and when a lease is lost; console.warn by default. */

@@ -60,9 +60,7 @@ export function bytesOf(base64 = ""): Uint8Array {
 export async function poll(cluster: Cluster, offsets: Map<string, string>, call: Call): Promise<WirePage[]> {
   const body = JSON.stringify({ streams: Object.fromEntries(offsets) });
   const parse = (answer: Answer) => documentOf<{ pages: WirePage[] }>(answer, "pages").pages;
-  const pages = await cluster.send("POST", "/v1/poll", { ...call, headers: { "Content-Type": JSON_TYPE }, body }, parse);
-  for (const { name, status } of pages) if (status === 200) cluster.seen.note(name, true);
-  return pages;
+  return cluster.send("POST", "/v1/poll", { ...call, headers: { "Content-Type": JSON_TYPE }, body }, parse);
 }
 
 export function pathOf(name: string): string {

@@ -55,6 +55,11 @@ export function stopwatch(countsSleep = true): () => number {
   return () => Math.max(performance.now() - monotonic, wallClock() - wall);
 }
 
+/** Lets the promises that are ready run for this many steps. Unlike a timer, this adds no delay, and works in a test with fake timers. */
+export async function microtasks(count: number): Promise<void> {
+  for (let step = 0; step < count; step++) await Promise.resolve();
+}
+
 /** Takes a negative time as 0, because Node warns of a negative timeout. */
 export async function sleep(ms: number, signal?: AbortSignal): Promise<void> {
   let timer: ReturnType<typeof setTimeout> | undefined;

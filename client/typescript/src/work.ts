@@ -9,7 +9,7 @@ import { type WirePage, pageOf, pathOf } from "./pages.js";
 import { Places } from "./places.js";
 import { LAST_WAIT_MS, Reporter } from "./reports.js";
 import { kindOf } from "./values.js";
-import { onAbort } from "./waits.js";
+import { microtasks, onAbort, sleep } from "./waits.js";
 
 export interface WorkOptions {
   /** How many handlers may run at once, each for another stream; 1 by default. The worker claims only the jobs that it can start at once. */
@@ -43,6 +43,8 @@ export interface Worker<T> extends WorkOptions {
 const CLAIM_WAIT_MS = 2000;
 const MAX_PAGES = 256;
 const TICK_MS = 50;
+/** After handlers have blocked the event loop for this time, the next one waits for the worker's open requests, but at most for the second time. */
+const [BLOCKED_MS, LONGEST_BREAK_MS] = [100, 1000];
 const YIELDS = "the handler is a generator, so a call does not run it; remove its * and its yield";
 
 export async function work<T>(worker: Worker<T>): Promise<void> {
@@ -78,6 +80,10 @@ async function claimAll<T>(worker: Worker<T>, signal: AbortSignal, halt: AbortSi
   const fail = (cause: unknown) => void failures.push(cause);
   const isEnding = () => failures.length > 0 || worker.endOfGrace() < Infinity;
   const claim = claimer(worker, isEnding, signal);
+  /** The claimed jobs that have not been reported. */
+  const attempts = new Set<Attempt<T>>();
+  const watch = setInterval(() => attempts.forEach((attempt) => attempt.watch()), TICK_MS);
+  const begin = (attempt: Attempt<T>) => places.run(() => attempt.run(isEnding), fail).then(() => attempts.delete(attempt));
   while (!isEnding()) {
     if (places.free === 0) {
       await places.change();
@@ -87,12 +93,29 @@ async function claimAll<T>(worker: Worker<T>, signal: AbortSignal, halt: AbortSi
       if (!signal.aborted && !(error instanceof ReplogError && isEnding())) fail(error);
     });
     // all leases count from now, also if the first handler blocks the event loop
-    for (const attempt of pages?.map((page) => new Attempt(worker, page, halt)) ?? []) {
-      void places.run(() => (isEnding() ? Promise.resolve(() => attempt.reporter.release()) : attempt.run()), fail);
+    const claimed = pages?.map((page) => new Attempt(worker, page, halt)) ?? [];
+    for (const attempt of claimed) attempts.add(attempt);
+    let lastBreak = performance.now();
+    for (const attempt of claimed) {
+      if (performance.now() - lastBreak >= BLOCKED_MS) {
+        await takeBreak(attempts);
+        lastBreak = performance.now();
+      }
+      void begin(attempt);
+      if (claimed.length > 1) await microtasks(8); // a handler may block after an await
     }
   }
   while (!places.isIdle) await places.change();
+  clearInterval(watch);
   if (failures.length > 0) throw failures[0];
+}
+
+/** Lets the due renewals and the reports leave. A request needs several turns of the event loop, and the next handler may block each of them. */
+async function takeBreak<T>(attempts: Set<Attempt<T>>): Promise<void> {
+  const end = performance.now() + LONGEST_BREAK_MS;
+  for (const attempt of attempts) attempt.watch();
+  do await sleep(1);
+  while (performance.now() < end && attempts.values().some((attempt) => attempt.hasOpenRequest));
 }
 
 /** Returns a function that claims up to a number of pages. */
@@ -125,30 +148,61 @@ class Attempt<T> {
   #blockedMs = 0;
   /** A blocked event loop has cost the lease. The next attempt would block too, so this one goes on. */
   #hasOverrun = false;
+  #phase: "claimed" | "handling" | "reporting" | "reporting a wait" = "claimed";
+  #deadline = Infinity;
 
   constructor(worker: Worker<T>, claimed: WirePage, halt: AbortSignal) {
     const { cluster, appends, reader } = worker;
     this.reporter = new Reporter(worker, claimed, halt);
     this.#worker = worker;
     this.#claimed = claimed;
-    this.#verdict = new Verdict((writes, signal) => commit(cluster, appends, writes, signal, { stream: claimed.name, reader, from: claimed.from, position: claimed.next }));
+    this.#verdict = new Verdict((writes, signal) => commit(cluster, appends, writes, { signal }, { stream: claimed.name, reader, from: claimed.from, position: claimed.next }));
     this.#nextRenewal = performance.now() + worker.leaseMs / 3;
   }
 
-  /** Runs the handler, and returns the function that reports its result. */
-  async run(): Promise<() => Promise<void>> {
+  get hasOpenRequest(): boolean {
+    return this.#phase.startsWith("reporting") || this.#verdict.finishing !== undefined || (this.#nextRenewal === Infinity && !this.#stoppedBy);
+  }
+
+  /** Stops a handler that has run for too long, and renews the lease. The master also takes a wait only from a lease that runs. */
+  watch(): void {
+    if (this.#phase === "reporting") return;
+    const now = this.#tick();
+    if (this.#phase === "handling") {
+      if (now >= this.#deadline) this.#stopHandler("time limit", "the handler has reached the time limit");
+      if (now >= this.#worker.endOfGrace()) this.#stopHandler("drain", "the grace period is over, so the page will run again");
+    }
+    if (now >= this.#nextRenewal && !this.#verdict.isDone) void this.#renew();
+  }
+
+  /** Runs the handler unless the worker is ending, and returns the function that reports its result. */
+  async run(isEnding: () => boolean): Promise<() => Promise<void>> {
+    // From here on, the async context is this job's own. So a handler's AsyncLocalStorage.enterWith reaches no other job.
+    await Promise.resolve();
+    try {
+      return await this.#run(isEnding());
+    } finally {
+      this.#phase = "reporting";
+      this.#renewal?.abort();
+    }
+  }
+
+  async #run(isEnding: boolean): Promise<() => Promise<void>> {
     const { status, detail = "", attempt = 1 } = this.#claimed;
+    if (this.#stoppedBy === "lease") return async () => {};
+    if (isEnding) return () => this.reporter.release();
     if (status === 404) return async () => {}; // a deleted stream has no lease
     if (status !== 200) return () => this.reporter.fail(detail);
     const page = pageOf<T>(this.#claimed);
     if (page.skipped) this.reporter.warn(`${page.skipped} appends were gone before a worker got them`);
     if (page.values.length === 0 && page.data.length === 0) return () => this.reporter.store();
     const failure = await this.#handle(this.#verdict.attachTo({ ...page, attempt, signal: this.#stop.signal }));
-    return () => (this.#verdict.isDone ? this.#reportAfterFinish(failure) : this.#report(failure));
+    return () => this.#report(failure);
   }
 
   async #report(failure?: { cause: unknown }): Promise<void> {
-    const { wait, isInDoubt } = this.#verdict;
+    const { wait, isInDoubt, isDone } = this.#verdict;
+    if (isDone) return this.#warnAfterFinish(failure);
     if (this.#stoppedBy === "lease") return;
     if (this.#stoppedBy === "drain") return this.reporter.release();
     if (this.#stoppedBy === "time limit") return this.reporter.fail("the time limit has ended the work");
@@ -158,33 +212,26 @@ class Attempt<T> {
     return isInDoubt ? this.reporter.fail("the outcome of job.finish is unknown") : this.reporter.store();
   }
 
-  async #reportAfterFinish(failure?: { cause: unknown }): Promise<void> {
-    const { conflict, needsPosition } = this.#verdict;
+  #warnAfterFinish(failure?: { cause: unknown }): void {
+    const { conflict } = this.#verdict;
     if (conflict) this.reporter.warn(`the position was not stored: ${conflict.message}`);
     if (failure && !(conflict && failure.cause === conflict)) this.reporter.warn(`the job is done, but its handler has then failed: ${textOf(failure.cause)}`, failure.cause);
-    if (needsPosition) await this.reporter.store();
   }
 
-  /** Renews the lease meanwhile, because the master takes a wait only from a lease that runs. */
   async #reportWait(wait: Action): Promise<void> {
-    const watch = setInterval(() => this.#renewIfDue(), TICK_MS);
+    this.#phase = "reporting a wait";
     try {
       await this.reporter.wait(wait);
     } finally {
-      clearInterval(watch);
+      this.#phase = "reporting";
       this.#renewal?.abort();
     }
   }
 
   async #handle(job: ClaimedJob<T>): Promise<{ cause: unknown } | undefined> {
-    const { handler, endOfGrace, timeLimitMs = Infinity } = this.#worker;
-    const deadline = performance.now() + timeLimitMs;
-    const watch = setInterval(() => {
-      const now = this.#tick();
-      if (now >= deadline) this.#stopHandler("time limit", "the handler has reached the time limit");
-      if (now >= endOfGrace()) this.#stopHandler("drain", "the grace period is over, so the page will run again");
-      this.#renewIfDue();
-    }, TICK_MS);
+    const { handler, timeLimitMs = Infinity } = this.#worker;
+    this.#phase = "handling";
+    this.#deadline = performance.now() + timeLimitMs;
     try {
       if (kindOf(await handler(job)).endsWith("Generator")) throw new TypeError(YIELDS); // through a wrapper
       await this.#verdict.finishing; // the handler has not awaited it
@@ -193,8 +240,6 @@ class Attempt<T> {
       await Promise.allSettled([this.#verdict.finishing]); // its caller gets its error
       return { cause };
     } finally {
-      clearInterval(watch);
-      this.#renewal?.abort();
       this.#tick();
       if (this.#blockedMs >= this.#worker.leaseMs) this.#overrun();
       this.#verdict.isOver = true;
@@ -212,10 +257,6 @@ class Attempt<T> {
     this.#hasOverrun = true;
     const cause = `the event loop was blocked for ${Math.round(this.#blockedMs)} ms, and leaseMs is ${this.#worker.leaseMs}`;
     this.reporter.warn(`the lease is lost, because ${cause}; the worker tries to finish, but another one may get the page. Raise leaseMs, or move the work to a thread`);
-  }
-
-  #renewIfDue(): void {
-    if (performance.now() >= this.#nextRenewal && !this.#verdict.isDone) void this.#renew();
   }
 
   async #renew(): Promise<void> {

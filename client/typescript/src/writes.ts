@@ -18,15 +18,20 @@ export interface Result {
 const LONGEST_BODY = 16_384;
 /** A header keeps such a text as it is. */
 const PLAIN = /^[\w+./-]+(; ?[\w-]+=[\w-]+)?$/;
-const WHOLE_NUMBER = /^[1-9]\d{0,14}$/;
 const MEMBERS: Record<string, Exclude<keyof Result, "problem"> | undefined> = { "Stream-Next-Offset": "offset", "Replog-Receipt": "receipt", "Stream-Closed": "closed", "Retry-After": "retryAfter" };
 const NO_BODY = new Uint8Array();
 
-export function appendOf(stream: string, content: Content, at: string | undefined, { id, epoch, number }: Numbers): string | undefined {
+export function appendOf(stream: string, content: Content, at: string | undefined, numbers: Numbers, create: object | undefined): string | undefined {
   const { body, type } = content;
   if (body.length === 0 || body.length > LONGEST_BODY || !PLAIN.test(type) || (at !== undefined && !PLAIN.test(at))) return undefined;
   const condition = at === undefined ? "" : `,"at":"${at}"`;
-  return `{"stream":${JSON.stringify(stream)},${dataOf(content)}${condition},"producer":{"id":"${id}","epoch":${epoch},"seq":${number}}}`;
+  const creation = create === undefined ? "" : `,"create":${JSON.stringify(create)}`;
+  return `{"stream":${JSON.stringify(stream)},${dataOf(content)}${condition}${creation},${producerOf(numbers)}}`;
+}
+
+/** Returns the member of a write that carries its numbers. */
+export function producerOf({ id, epoch, number }: Numbers): string {
+  return `"producer":{"id":"${id}","epoch":${epoch},"seq":${number}}`;
 }
 
 /** Returns the members of a write that carry its data. */
@@ -34,11 +39,8 @@ export function dataOf({ body, type }: Content): string {
   return typeof body === "string" && type === JSON_TYPE ? `"append":${body}` : `"base64":"${base64Of(body)}","contentType":${JSON.stringify(type)}`;
 }
 
-/** Takes the numbers as the texts of their headers, because JSON would turn NaN into "no limit". */
-export function creationOf(stream: string, contentType: string, numbers: Record<string, string | undefined>): string | undefined {
-  const given = Object.entries(numbers).filter(([, text]) => text !== undefined) as [string, string][];
-  if (!PLAIN.test(contentType) || !given.every(([, text]) => WHOLE_NUMBER.test(text))) return undefined;
-  return `{"stream":${JSON.stringify(stream)},"create":{"contentType":"${contentType}"${given.map(([name, text]) => `,"${name}":${text}`).join("")}}}`;
+export function createWriteOf(stream: string, create: { contentType: string }): string | undefined {
+  return PLAIN.test(create.contentType) ? JSON.stringify({ stream, create }) : undefined;
 }
 
 export function positionOf(stream: string, reader: string, from: string, position: string): string {
@@ -49,10 +51,11 @@ export function bodyOf(writes: string[]): string {
   return `{"writes":[${writes.join()}]}`;
 }
 
-export function resultsOf(answer: Answer, count: number): Result[] {
-  const { results } = documentOf<{ results: (Result | null)[] }>(answer, "results");
+export function resultsOf(answer: Answer, count: number): { results: Result[]; repeated?: boolean } {
+  const document = documentOf<{ results: Result[] }>(answer, "results");
+  const { results } = document;
   if (results.length !== count || !results.every((result) => typeof result?.status === "number")) throw new ReplogError(`the response does not have ${count} results`);
-  return results as Result[];
+  return document;
 }
 
 /** Returns the response that the write would have got alone. */

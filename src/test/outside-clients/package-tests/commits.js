@@ -34,7 +34,7 @@ test("a commit stores each kind of write with one request", async (t) => {
     { stream: read, reader: "r", from: "-1", position: end },
   ]);
   const pages = await Promise.all([...names, read].map((name) => direct.read(name)));
-  assert.deepEqual(offsets, [...pages.map(({ offset }) => offset), undefined]);
+  assert.deepEqual(offsets, [...pages.map(({ offset }) => offset), end]);
   assert.deepEqual(pages.map(({ values, data }) => [...values, ...data]), [[2n ** 60n, [3]], [0, 255], [0xc3, 0xa4], [], [1]]);
   assert.deepEqual([pages[0].closed, (await direct.info(names[0])).ttlMs, requests.length], [true, 60_000, 1]);
   assert.equal((await direct.pools.show("r", read)).behind.some(({ name }) => name === read), false);
@@ -54,33 +54,61 @@ test("a refusal names each failed write, and stores nothing", async () => {
 
 test("after a lost response, a commit is stored once", async (t) => {
   const [name, { url, requests }] = [await streamOf(), await relay(t, firstCommit(loseResponse))];
-  const offsets = await connect({ urls: url }).commit([{ stream: `${name}/new`, append: [1], create: true }, { stream: name, append: [2], at: "-1" }]);
-  assert.deepEqual([offsets, await valuesOf(`${name}/new`), await valuesOf(name)], [[undefined, undefined], [1], [2]]);
+  const at = await endOf(name);
+  const offsets = await connect({ urls: url }).commit([{ stream: `${name}/new`, append: [1], create: true }, { stream: name, append: [2], at }]);
+  assert.deepEqual([offsets, await valuesOf(`${name}/new`), await valuesOf(name)], [[await endOf(`${name}/new`), at], [1], [2]]);
   assert.deepEqual(writesOf(requests[1]).map((write) => "producer" in write), [false, true]);
+});
+
+test("a seller who passes each offset on sells no item twice after a lost response", async (t) => {
+  const stock = await streamOf({ added: 2 });
+  const sell = (client, at) => client.commit([{ stream: stock, append: [{ sold: 1 }], at }]);
+  const { url } = await relay(t, firstCommit(async ({ forward }) => (await forward(), await sell(direct, await endOf(stock)), "drop")));
+  const seller = connect({ urls: url });
+  const [at] = await sell(seller, await endOf(stock));
+  await assert.rejects(sell(seller, at), { name: "OffsetMismatchError" });
+  assert.deepEqual(await valuesOf(stock), [{ added: 2 }, { sold: 1 }, { sold: 1 }]);
+});
+
+test("commits without a key push no key out of a stream", async (t) => {
+  const [stock, { url, requests }] = [await streamOf(), await relay(t)];
+  const client = connect({ urls: url });
+  const deliver = () => direct.commit([{ stream: stock, append: ["delivery"] }], { key: "delivery-1" });
+  await deliver();
+  for (let order = 0; order < 1100; order++) await client.commit([{ stream: stock, append: [order] }]);
+  await deliver();
+  assert.deepEqual([(await valuesOf(stock)).length, new Set(requests.map((request) => writesOf(request)[0].producer.id)).size], [1101, 1]);
 });
 
 test("a key is that of an append, and covers all writes", async () => {
   const name = await streamOf();
-  await direct.append(name, 2, { key: "ä 7" });
-  assert.deepEqual(await direct.commit([{ stream: `${name}/new`, append: [1], create: true }, { stream: name, append: [2], key: "ä 7" }]), [undefined, undefined]);
+  const end = await direct.append(name, 2, { key: "ä 7" });
+  assert.deepEqual(await direct.commit([{ stream: name, append: [2] }, { stream: `${name}/new`, append: [1], create: true }], { key: "ä 7" }), [end, "-1"]);
   await assert.rejects(valuesOf(`${name}/new`), { name: "NotFoundError" });
 });
 
-test("the outcome is unknown if the stream of the key is gone or closed", async (t) => {
+test("a commit that only has new streams is stored once if its request is lost", async (t) => {
+  const [name, { url }] = [await streamOf(), await relay(t, firstCommit(() => "drop"))];
+  const streams = [`${name}/order`, `${name}/invoice`];
+  const offsets = await connect({ urls: url }).commit(streams.map((stream) => ({ stream, append: [1], create: true })));
+  assert.deepEqual([offsets, await Promise.all(streams.map(valuesOf))], [await Promise.all(streams.map(endOf)), [[1], [1]]]);
+});
+
+test("and also if its response is lost, and its stream is gone or closed", async (t) => {
   const other = await streamOf();
   for (const end of ["delete", "closeStream"]) {
     const stream = `${other}/${end}`;
     const { url } = await relay(t, firstCommit(async ({ forward }) => (await forward(), await direct[end](stream), "drop")));
-    await assert.rejects(connect({ urls: url }).commit([{ stream, append: [1], create: true }, { stream: other, append: [end], create: true }]), { name: "OutcomeUnknownError" });
+    await connect({ urls: url }).commit([{ stream, append: [1], create: true }, { stream: other, append: [end], create: true }]);
   }
   await assert.rejects(valuesOf(`${other}/delete`), { name: "NotFoundError" });
   assert.deepEqual(await valuesOf(other), ["delete", "closeStream"]);
 });
 
-test("an older master or a proxy does not look like a missing stream", async (t) => {
-  for (const [answer, message] of [[problem(404, "not-found"), /0\.13\.0/], [html(405), /a proxy refuses/]]) {
+test("a proxy's refusal does not look like a missing stream", async (t) => {
+  for (const answer of [problem(404, "not-found"), html(404), html(405)]) {
     const { url } = await relay(t, () => answer);
-    await assert.rejects(connect({ urls: url }).commit([{ stream: "a", append: [1] }]), { name: "ReplogError", message });
+    await assert.rejects(connect({ urls: url }).commit([{ stream: "a", append: [1] }]), { name: "ReplogError", message: /^a proxy .* POST \/v1\/writes/ });
   }
 });
 
@@ -135,15 +163,8 @@ test("of a frozen worker and its successor, exactly one commits", async (t) => {
 
 test("after a lost response, the job is done and has not failed", async (t) => {
   const [name, stream] = [await streamOf("job"), await streamOf()];
-  const run = await runOnce(t, name, async (job) => assert.deepEqual(await job.finish([{ stream, append: ["effect"] }]), [undefined]), firstCommit(loseResponse));
+  const run = await runOnce(t, name, async (job) => assert.deepEqual(await job.finish([{ stream, append: ["effect"] }]), ["-1"]), firstCommit(loseResponse));
   assert.deepEqual([run, await valuesOf(stream)], [{ warnings: [], paths: ["/v1/writes", "/v1/writes"] }, ["effect"]]);
-});
-
-test("a known key still ends the job", async (t) => {
-  const [name, stream] = [await streamOf("job"), await streamOf()];
-  await direct.append(stream, "effect", { key: "k" });
-  await runOnce(t, name, (job) => job.finish([{ stream, append: ["effect"], key: "k" }]));
-  assert.deepEqual([await valuesOf(stream), (await direct.pools.show("r", name)).appends], [["effect"], 0]);
 });
 
 test("a caught unknown outcome does not end the job", async (t) => {

@@ -1,8 +1,9 @@
 // A worker with several handlers at once.
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
-import { connect, direct, eventually, html, isShared, relay, streamsOf, writesOf } from "./support.js";
+import { NODE, TOKEN, connect, direct, eventually, html, isShared, relay, streamsOf, writesOf } from "./support.js";
 
 const isClaim = ({ url }) => url.startsWith("/v1/claims/");
 const isFinish = (request) => isShared(request) || request.method === "PUT";
@@ -48,6 +49,21 @@ test("a worker claims only for its free places, and stops while as many finishes
   answers.resolve();
   await work;
   assert.equal((await leftOver(prefix, 5)).length, 5);
+});
+
+test("renewals and finishes leave between two handlers that block", async () => {
+  const block = () => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 500);
+  for (const handle of [block, () => Promise.resolve().then(block)]) {
+    const [{ names, prefix }, client, runs] = [await jobsOf(12, 1), connect(), []];
+    // The jobs take twice as long as a lease. The last one blocks too while it asks the node what has arrived.
+    let left;
+    await client.work("r", prefix, async ({ stream, attempt }) => {
+      if (runs.push([stream, attempt]) < 12) return handle();
+      client.drain();
+      left = JSON.parse(execFileSync("curl", ["-sS", "--noproxy", "*", "-H", `Authorization: Bearer ${TOKEN}`, `${NODE}/v1/pools/r?prefix=${prefix}`]));
+    }, { concurrency: 12, leaseMs: 3000 });
+    assert.deepEqual([runs.sort(), client.warnings, left.streams, left.running], [names.toSorted().map((name) => [name, 1]), [], 1, 1]);
+  }
 });
 
 test("a failure, a time limit and a deleted stream each concern only their job", async () => {

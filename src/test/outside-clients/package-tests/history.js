@@ -90,14 +90,6 @@ test("a change of the lifetime whose reused connection ends is looked up, and un
   }
 });
 
-test("a repetition does not create a stream that the client has kept", async (t) => {
-  const name = await streamOf();
-  const { url } = await relay(t, ({ forward }, count) => (count === 2 ? forward().then(() => direct.delete(name)).then(() => "drop") : undefined));
-  const client = connect({ urls: url });
-  await client.keep(name);
-  await assert.rejects(client.append(name, 1, { create: true }), { name: "OutcomeUnknownError" });
-});
-
 test("wrong options are refused before a request", async () => {
   const client = connect({ fetch: assert.fail, patienceMs: 0 });
   const wrong = [
@@ -112,7 +104,7 @@ test("wrong options are refused before a request", async () => {
     ...[null, 1, new Date(NaN), "soon"].map((expiresAt) => [/expiresAt must be/, () => client.setLifetime("a", { expiresAt })]),
     [/at must not be empty/, () => client.keep("a", { at: "" })],
     [/at must not be empty/, () => client.fork("a", "b", { at: "" })],
-    [/ttlMs must be/, () => client.fork("a", "b", { ttlMs: null })],
+    [/ttlMs must be/, () => client.fork("a", "b", { ttlMs: 0 })],
   ];
   for (const [message, call] of wrong) await assert.rejects(call, { name: "TypeError", message });
 });

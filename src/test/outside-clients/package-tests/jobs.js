@@ -1,5 +1,6 @@
 // Jobs that wait or give up, and the calls that show and repair their pool.
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { test } from "node:test";
 import { allDone, connect, direct, eventually, inState, problem, relay, startWorker, streamOf, streamsOf } from "./support.js";
 
@@ -17,6 +18,52 @@ test("a deferred job returns after its time, as a first attempt", async (t) => {
   await allDone(name);
   assert.deepEqual([runs.map(({ attempt }) => attempt), warnings], [[1, 1, 1, 1], []]);
   for (const index of [1, 2]) assert.ok(runs[index].time - runs[index - 1].time >= 299);
+});
+
+test("defer and expiresAt take the values of Temporal, and refuse those out of range", async (t) => {
+  const [name, { url, requests }] = [await streamOf("a"), await relay(t)];
+  const time = Temporal.ZonedDateTime.from("2100-01-31T13:00:00[+01:00]");
+  const waits = [{ until: time }, { until: time.toInstant() }, { delayMs: Temporal.Duration.from({ weeks: 1, hours: 1, microseconds: 1 }) }];
+  let job;
+  startWorker(t, name, (claimed) => (job = claimed).defer(waits.shift()), { urls: url });
+  for (let count = 1; count <= 3; count++) {
+    await eventually(() => actionsOf(requests, "defer").length === count);
+    await inState(name, "deferred");
+    if (count < 3) await direct.pools.retryStream("r", name, "-1");
+  }
+  assert.deepEqual(actionsOf(requests, "defer").map(({ until, delayMs }) => until ?? delayMs), ["2100-01-31T12:00:00.000Z", "2100-01-31T12:00:00.000Z", 608_400_001]);
+  const tooFar = [{ until: new Date(8.64e15) }, { until: time.add({ years: 8000 }) }, { delayMs: 1e300 }, ...[{ months: 1 }, { days: 40_000 }].map((parts) => ({ delayMs: Temporal.Duration.from(parts) }))];
+  for (const options of tooFar) assert.throws(() => job.defer(options), /RangeError: (delayMs|until) must /);
+  assert.throws(() => job.defer({ until: time.toPlainDateTime() }), /TypeError: until must /);
+
+  for (const [expiresAt, expected] of [[time.add({ days: 1 }), "2100-02-01T12:00:00Z"], [time.toInstant(), "2100-01-31T12:00:00Z"]]) {
+    await direct.setLifetime(name, { expiresAt });
+    assert.equal((await direct.info(name)).expiresAt, expected);
+  }
+  await assert.rejects(direct.setLifetime(name, { expiresAt: time.add({ years: 8000 }) }), /RangeError: .*expiresAt must lie in the years 0 to 9999/);
+});
+
+test("a stack overflow fails only its job, which has one append by default", async (t) => {
+  const [name, pages] = [await streamOf("book", "bad", "lamp"), []];
+  const overflow = () => overflow() + 1;
+  startWorker(t, name, ({ values }) => void (pages.push(values) && values.includes("bad") && overflow()), { maxAttempts: 2, pauseMs: () => 0 });
+  const { from, error } = await inState(name, "parked");
+  await direct.pools.skip("r", name, from);
+  await allDone(name);
+  assert.deepEqual([error.split(":")[0], pages], ["RangeError", [["book"], ["bad"], ["bad"], ["lamp"]]]);
+});
+
+test("each job begins in the context of the call to work", async () => {
+  for (const concurrency of [1, 4]) {
+    const [names, tenant, client, seen] = [await streamsOf(8), new AsyncLocalStorage(), connect(), []];
+    await Promise.all(names.map((name) => direct.append(name, 1)));
+    const handler = ({ stream }) => {
+      if (seen.push(tenant.getStore()) === 8) client.drain();
+      tenant.enterWith(stream);
+    };
+    await tenant.run("nobody", () => client.work("r", names[0].slice(0, -1), handler, { concurrency }));
+    assert.deepEqual(seen, Array(8).fill("nobody"));
+  }
 });
 
 test("an append wakes a job, which then has that append", async (t) => {

@@ -21,7 +21,8 @@ const isMethod = (member) => ts.isMethodDeclaration(member) || ts.isMethodSignat
 const releases = readdirSync(RELEASED).flatMap((file) => file.match(/^typescript-(.+)\.d\.ts$/)?.[1] ?? []);
 assert.ok(releases.length > 0);
 for (const release of releases) {
-  const released = readFileSync(`${RELEASED}/typescript-${release}.d.ts`, "utf8");
+  // the key of a write has become an option of commit, and a program that still gives one should not compile
+  const released = readFileSync(`${RELEASED}/typescript-${release}.d.ts`, "utf8").replace(/(interface StreamWrite \{[^}]*?) *key\?: string;\n/, "$1");
   const declarations = ts.createSourceFile("released.d.ts", released, ts.ScriptTarget.Latest).statements;
   test(`the exports, methods and error classes of release ${release} exist`, () => checkExports(declarations));
   test(`the types of release ${release} fit today's`, (t) => checkTypes(t, released, declarations));
@@ -30,7 +31,7 @@ for (const release of releases) {
 function checkExports(declarations) {
   const exported = { ...replog, ...sign };
   const client = new replog.Client();
-  const prototypes = { Follower: Object.getPrototypeOf(client.follow("a")), Producer: Object.getPrototypeOf(client.producer("a")), Watcher: Object.getPrototypeOf(client.watch("a/")) };
+  const prototypes = { Pools: Object.getPrototypeOf(client.pools), Follower: Object.getPrototypeOf(client.follow("a")), Producer: Object.getPrototypeOf(client.producer("a")), Watcher: Object.getPrototypeOf(client.watch("a/")) };
   for (const declaration of declarations) {
     const name = declaration.name?.text;
     if (ts.isVariableStatement(declaration)) {
@@ -62,9 +63,10 @@ async function checkTypes(t, released, declarations) {
     const [old, now] = ["Old", "New"].map((module) => `${module}.${name.text}${typeParameters ? "<{ a: 1 }>" : ""}`);
     fits(now, old);
     fits(`keyof ${old}`, `keyof ${now}`);
-    for (const method of members.filter((one) => isMethod(one) && one.name.text)) takesAll(`${old}["${method.name.text}"]`, `${now}["${method.name.text}"]`);
+    const methods = name.text === "ClaimedJob" ? members : members.filter(isMethod); // a job's methods are properties, so that a handler can unpack them
+    for (const method of methods.filter((one) => one.name.text)) takesAll(`${old}["${method.name.text}"]`, `${now}["${method.name.text}"]`);
     if (kind === ts.SyntaxKind.ClassDeclaration) fits(`ConstructorParameters<typeof ${old}>`, `ConstructorParameters<typeof ${now}>`);
-    else if (!members.some(isMethod)) fits(old, now);
+    else if (methods.length === 0) fits(old, now);
   }
   fits("typeof Sign.signToken", "typeof Old.signToken");
   fits("[typeof New.BEGINNING, typeof New.NOW]", "[typeof Old.BEGINNING, typeof Old.NOW]");

@@ -28,17 +28,12 @@ test("the patience of a write includes its first attempt", async (t) => {
   }
 });
 
-test("it includes the wait for a token, the creation of the stream, and the sleep of the machine", async (t) => {
+test("it includes the wait for a token, and the sleep of the machine", async (t) => {
   let now = Date.now();
   t.mock.method(Date, "now", () => now);
-  for (const answers of [["drop", html(401)], ["drop", problem(404, "not-found"), undefined]]) {
-    const { url, requests } = await relay(t, (_, count) => {
-      if (count === answers.length) now += 8 * 3_600_000;
-      return answers[count - 1];
-    });
-    await assert.rejects(connect({ urls: url, token: () => TOKEN }).append(randomUUID(), 1, { create: true }), UNKNOWN);
-    assert.equal(requests.length, answers.length);
-  }
+  const { url, requests } = await relay(t, (_, count) => (count === 1 ? "drop" : ((now += 8 * 3_600_000), html(401))));
+  await assert.rejects(connect({ urls: url, token: () => TOKEN }).append(randomUUID(), 1, { create: true }), UNKNOWN);
+  assert.equal(requests.length, 2);
 });
 
 test("a named entry is found by its key", async (t) => {

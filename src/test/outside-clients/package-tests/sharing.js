@@ -1,5 +1,6 @@
 // Concurrent writes share requests, and each call still has the result that it would have alone.
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { test } from "node:test";
 import { NODE, TOKEN, connect, direct, eventually, html, isShared, never, problem, relay, streamOf, streamsOf, valuesOf, writesOf } from "./support.js";
 
@@ -17,12 +18,19 @@ test("lone calls, and all calls without sharing, have their own requests", async
   await client.work("r", `${names[0]}/new`, () => client.drain());
   const [stream, position] = ["stream", "readers/r"].map((route) => `/v1/${route}/${names[0]}/new`);
   const claim = `/v1/claims/r?${new URLSearchParams({ prefix: `${names[0]}/new`, lease: 30_000, limit: 1, wait: 2000 })}`;
-  assert.deepEqual(requests.map(({ method, url }) => `${method} ${url}`), [`POST ${stream}`, `PUT ${stream}`, `POST ${stream}`, `POST ${claim}`, `PUT ${position}`]);
-  assert.deepEqual([requests[1].headers["stream-ttl"], requests[2].body, requests[2].headers["producer-seq"]], ["60", "[1]", "0"]);
+  assert.deepEqual(requests.map(({ method, url }) => `${method} ${url}`), [`POST ${stream}`, `POST ${claim}`, `PUT ${position}`]);
+  assert.deepEqual([JSON.parse(requests[0].headers["replog-create"]).ttl, requests[0].body, requests[0].headers["producer-seq"]], [60, "[1]", "0"]);
 
   await Promise.all(appendToAll(connect({ urls: url, shareRequests: false }), names));
-  assert.deepEqual([requests.length, requests.some(isShared)], [13, false]);
+  assert.deepEqual([requests.length, requests.some(isShared)], [11, false]);
   assert.throws(() => connect({ shareRequests: "false" }), /TypeError: shareRequests must be true or false/);
+});
+
+test("with the program's own fetch, each append leaves in the context of its call", async (t) => {
+  const [names, { url, requests }, user] = [await streamsOf(8), await relay(t), new AsyncLocalStorage()];
+  const client = connect({ urls: url, fetch: (target, init) => (init.headers.set("X-User", user.getStore()), fetch(target, init)) });
+  await Promise.all(names.map((name) => user.run(name, () => client.append(name, 1))));
+  assert.deepEqual(requests.map(({ url, headers }) => url === `/v1/stream/${headers["x-user"]}`), names.map(() => true));
 });
 
 test("shared writes store what single ones store", async (t) => {
@@ -58,7 +66,7 @@ test("a refused write fails alone, with the error that it gets without sharing",
       client.append(names[4], 1, { at: null }),
       client.append(names[5], 1, { key: "k".repeat(201) }),
       client.appendAll(names[6], []),
-      client.create(`${names[7]}/nan`, { ttlMs: NaN }),
+      client.create(`${names[7]}/half`, { maxBytes: 0.5 }),
       client.create(`${names[7]}/capped`, { maxAppends: 5 }),
       ...appendToAll(client, names.slice(8)),
     ];
@@ -67,7 +75,7 @@ test("a refused write fails alone, with the error that it gets without sharing",
     outcomes.push(errors.map((error) => error && [error.name, error.status, error.problem.type]));
     await assertEach(names.slice(3, 8), []);
     await assertEach(names.slice(8), [1]);
-    if (shareRequests) assert.deepEqual([requests.length, requests.filter(isShared).length], [3, 2]);
+    if (shareRequests) assert.deepEqual([requests.length, requests.filter(isShared).length], [2, 2]);
   }
   assert.deepEqual(outcomes[0], outcomes[1]);
 });
@@ -94,7 +102,7 @@ test("requests that hang hold up no later call, and end with their last caller",
   const [names, end] = [await streamsOf(12), new AbortController()];
   const { url, requests } = await relay(t, (_, count) => (count <= 2 ? never() : undefined));
   let open = 0; // the relay cannot count them, because a server of node:http on Bun misses the end of such a connection
-  const client = connect({ urls: [url, NODE], fetch: (...all) => (open++, fetch(...all).finally(() => open--)) });
+  const client = connect({ urls: [url, NODE], shareRequests: true, fetch: (...all) => (open++, fetch(...all).finally(() => open--)) });
   const hanging = namesOf(appendToAll(client, names.slice(0, 6), 1, { signal: end.signal }));
   await eventually(() => requests.length === 2);
   await Promise.all(appendToAll(client, names.slice(6)));
@@ -170,17 +178,15 @@ test("a shared request has at most 64 KiB, and at most 64 requests are open", as
   assert.ok(requests.every(({ body }) => Buffer.byteLength(body) <= 65_536));
 });
 
-test("concurrent appends to new streams take two writes each, and never create and append in one", async (t) => {
+test("concurrent appends to new streams take one write each", async (t) => {
   const [base, { url, requests }] = [await streamOf(), await relay(t)];
   const client = connect({ urls: url });
-  await client.append(`${base}/first`, 1, { create: true });
   const names = Array.from({ length: 16 }, (_, index) => `${base}/${index}`);
   await direct.create(names[1], { ttlMs: 600_000 });
-  requests.length = 0;
   const refused = assert.rejects(client.appendAll(`${base}/empty`, [], { create: true }), { status: 400 });
   await Promise.all([refused, ...appendToAll(client, names, 1, { create: true })]);
   const writes = requests.flatMap(writesOf);
-  assert.deepEqual([writes.length, writes.some(({ create, append }) => create && append)], [1 + 2 * 16, false]);
+  assert.deepEqual([writes.length, requests.length], [17, 2]);
   await assertEach(names, [1]);
   await assert.rejects(valuesOf(`${base}/empty`), { name: "NotFoundError" });
 });

@@ -3,6 +3,8 @@ package io.replog.core.stream;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.util.Arrays;
+import java.util.Base64;
+import java.util.HexFormat;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
@@ -61,15 +63,45 @@ public final class JsonSpan {
     }
   }
 
-  /** Passes on the members of an object. An escape in a name stays as it is. */
-  public void forEachMember(BiConsumer<String, JsonSpan> members) {
+  /** Passes on the members of an object. An escape in a name stays, and a long name is cut. */
+  public void forEachMember(int maxNameBytes, BiConsumer<String, JsonSpan> members) {
     JsonScanner scanner = new JsonScanner(text, from + 1);
     for (boolean hasNext = !scanner.skip('}'); hasNext; hasNext = scanner.skip(',')) {
       JsonSpan name = next(text, scanner);
       scanner.skip(':');
-      members.accept(
-          new String(text, name.from + 1, name.to - name.from - 2, UTF_8), next(text, scanner));
+      int length = Math.min(name.length() - 2, maxNameBytes);
+      members.accept(new String(text, name.from + 1, length, UTF_8), next(text, scanner));
     }
+  }
+
+  /** Returns the number of the value's bytes. */
+  public int length() {
+    return to - from;
+  }
+
+  /**
+   * Decodes a string of Base64. It makes no {@code String}, which would take several times the
+   * memory.
+   *
+   * @throws IllegalArgumentException if the string is not Base64
+   */
+  public byte[] decodeBase64() {
+    byte[] plain = new byte[length() - 2];
+    int count = 0;
+    int at = from + 1;
+    while (at < to - 1) {
+      if (text[at] != '\\') {
+        plain[count++] = text[at++];
+      } else if (text[at + 1] == 'u') {
+        plain[count++] =
+            (byte) Math.min(HexFormat.fromHexDigits(new String(text, at + 2, 4, UTF_8)), 0xff);
+        at += 6;
+      } else {
+        plain[count++] = text[at + 1] == '/' ? text[at + 1] : text[at];
+        at += 2;
+      }
+    }
+    return Base64.getDecoder().decode(count == plain.length ? plain : Arrays.copyOf(plain, count));
   }
 
   /** Returns a copy of the value's bytes. */

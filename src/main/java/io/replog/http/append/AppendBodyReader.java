@@ -3,6 +3,7 @@ package io.replog.http.append;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.config.Spelling;
+import io.replog.core.FrameCodec;
 import io.replog.core.WriteConcern;
 import io.replog.http.problem.Problem;
 import io.replog.http.problem.Problem.Kind;
@@ -167,7 +168,10 @@ public final class AppendBodyReader {
 
   /** cmd.exe passes the single quotes of a curl line on, and removes the double quotes. */
   private static void rejectQuotedObject(byte[] bytes) {
-    if (bytes.length < 2 || bytes[0] != '\'' || bytes[1] != '{') {
+    if (bytes.length < 2
+        || bytes.length > FrameCodec.MAX_PAYLOAD
+        || bytes[0] != '\''
+        || bytes[1] != '{') {
       return;
     }
     String body = new String(bytes, UTF_8).stripTrailing();

@@ -17,7 +17,10 @@ import tools.jackson.core.ObjectReadContext;
  * member.
  */
 final class JsonMembers {
-  private static final int MAX_SHOWN_CHARACTERS = 80;
+  private static final int MAX_NAME_BYTES = 80;
+
+  /** Enough for the longest name of a stream with an escape for each byte. */
+  private static final int MAX_VALUE_BYTES = 4096;
 
   private final List<String> allowed;
   private final @Nullable JsonSpan[] values;
@@ -34,15 +37,13 @@ final class JsonMembers {
     this.allowed = allowed;
     this.values = new @Nullable JsonSpan[allowed.size()];
     object.forEachMember(
+        MAX_NAME_BYTES,
         (name, value) -> {
           int index = allowed.indexOf(name);
           if (index < 0) {
             throw new IllegalArgumentException(
                 "%s has the unknown member \"%s\"; allowed are %s"
-                    .formatted(
-                        what,
-                        name.substring(0, Math.min(name.length(), MAX_SHOWN_CHARACTERS)),
-                        String.join(", ", allowed)));
+                    .formatted(what, name, String.join(", ", allowed)));
           }
           if (values[index] != null) {
             throw invalid(name, "occurs twice");
@@ -73,35 +74,61 @@ final class JsonMembers {
 
   /** Parses a string, or returns null if the member is absent. */
   <T> @Nullable T text(String name, Function<String, T> parser) {
+    return string(name, value -> parser.apply(unquoted(value)));
+  }
+
+  /** Decodes a string of any length, or returns null if the member is absent. */
+  byte @Nullable [] base64(String name) {
+    return string(name, JsonSpan::decodeBase64);
+  }
+
+  private <T> @Nullable T string(String name, Function<JsonSpan, T> parser) {
     JsonSpan value = get(name);
     if (value == null) {
       return null;
     } else if (!value.isString()) {
       throw invalid(name, "must be a string");
     }
-    try (JsonParser json =
-        JsonFactories.REMOTE.createParser(ObjectReadContext.empty(), value.toString())) {
+    try {
+      return parser.apply(value);
+    } catch (IllegalArgumentException e) {
+      throw invalid(name, "is not valid: " + e.getMessage());
+    }
+  }
+
+  private static String unquoted(JsonSpan string) {
+    if (string.length() > MAX_VALUE_BYTES) {
+      throw new IllegalArgumentException("it is too long, with " + string.length() + " bytes");
+    }
+    String quoted = string.toString();
+    if (quoted.indexOf('\\') < 0) {
+      return quoted.substring(1, quoted.length() - 1);
+    }
+    try (JsonParser json = JsonFactories.REMOTE.createParser(ObjectReadContext.empty(), quoted)) {
       json.nextToken();
       String text = json.getString();
       if (!text.equals(new String(text.getBytes(UTF_8), UTF_8))) {
         throw new IllegalArgumentException("it has half a surrogate pair");
       }
-      return parser.apply(text);
-    } catch (IllegalArgumentException e) {
-      throw invalid(name, "is not valid: " + e.getMessage());
+      return text;
     }
+  }
+
+  /** Returns the text of a number or a keyword. A long value is neither, and gives no text. */
+  private static String literal(JsonSpan value) {
+    return value.length() > MAX_VALUE_BYTES ? "" : value.toString();
   }
 
   @Nullable Long number(String name, long min, long max) {
     JsonSpan value = get(name);
     return value == null
         ? null
-        : StreamRequestReader.wholeNumber('"' + name + '"', value.toString(), min, max);
+        : StreamRequestReader.wholeNumber('"' + name + '"', literal(value), min, max);
   }
 
   boolean isTrue(String name) {
     JsonSpan value = get(name);
-    return switch (value == null ? "false" : value.toString()) {
+    return switch (value == null ? "false" : literal(value)) {
       case "true" -> true;
       case "false" -> false;
       default -> throw invalid(name, "must be true or false");

@@ -79,6 +79,8 @@ final class StreamRequestReader {
   /** The largest whole number that JavaScript keeps exactly. */
   static final long MAX_NUMBER = (1L << 53) - 1;
 
+  private static final int MAX_OFFSET_BODY_BYTES = 4096;
+
   private static final Pattern NUMBER = Pattern.compile("0|[1-9][0-9]{0,15}");
 
   /** The {@code ETag} of a read has the offset after its page. A proxy may weaken or extend it. */
@@ -211,6 +213,10 @@ final class StreamRequestReader {
   }
 
   private static Offset offsetIn(byte[] sent) {
+    if (sent.length > MAX_OFFSET_BODY_BYTES) {
+      throw ProblemException.invalid(
+          "the body must be an offset, but has " + sent.length + " bytes");
+    }
     byte[] body = ContentType.of(null).toUtf8(sent);
     int from = Mark.lengthInUtf8(body);
     try {

@@ -22,7 +22,6 @@ import io.replog.http.request.Rfc3339;
 import io.replog.http.request.StreamPath;
 import io.replog.text.ProducerIds;
 import java.util.ArrayList;
-import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -169,7 +168,7 @@ final class WritesReader {
       write.forbid("needs \"base64\"; the values in \"append\" are JSON", "contentType");
     }
     if (values == null) {
-      return requireNonNullElse(write.text("base64", Base64.getDecoder()::decode), new byte[0]);
+      return requireNonNullElse(write.base64("base64"), new byte[0]);
     }
     write.forbid("does not go with \"append\"", "base64");
     if (!values.isArray()) {

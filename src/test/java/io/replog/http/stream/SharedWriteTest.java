@@ -48,7 +48,8 @@ class SharedWriteTest {
     Answer answer =
         write(
             "{'stream':'a b/ü','append':[ " + values + " ],'at':'" + END + "','close':true}",
-            "{'stream':'b','base64':'AP8=','contentType':'image/png','key':'é (1)~*'}",
+            "{'stream':'b','base64':'\\u0041P\\/\\/AA==','contentType':'image/png','key':'é"
+                + " (1)~*'}",
             "{'stream':'c','append':[1],'producer':{'id':'p','epoch':2,'seq':3},'at':null,"
                 + "'create':{'ttl':60,'maxAppends':5}}",
             "{'stream':'d','create':{'contentType':'text/plain','retention':'log'}}",
@@ -61,7 +62,7 @@ class SharedWriteTest {
     assertThat(append(0).body().data()).isEqualTo(values.replace('\'', '"').getBytes(UTF_8));
     assertThat(append(0).ifMatch()).isEqualTo(END);
     assertThat(append(0).close()).isTrue();
-    assertThat(append(1).body().data()).containsExactly(0, -1);
+    assertThat(append(1).body().data()).containsExactly(0, -1, -1, 0);
     assertThat(append(1).producer()).isEqualTo(new Producer("%C3%A9%20(1)~*", 0, 0));
     assertThat(append(2).producer()).isEqualTo(new Producer("p", 2, 3));
     assertThat(append(2).create().ttlSeconds()).isEqualTo(60);
@@ -114,6 +115,8 @@ class SharedWriteTest {
           {'stream':'s','append':[1],'contentType':'text/plain'} | needs 'base64'
           {'stream':'s','append':[1],'base64':'AA==','contentType':'a/b'} | does not go with
           {'stream':'s','base64':'AA=='} | 'contentType' is missing
+          {'stream':'s','base64':'A\\u0141==','contentType':'a/b'} | 'base64' is not valid
+          {'stream':'s','base64':'A\\n==','contentType':'a/b'} | 'base64' is not valid
           {'stream':'s','base64':'?','contentType':'a/b'} | 'base64' is not valid
           {'stream':'s','base64':'AA==','contentType':'application/json'} | not valid JSON
           {'stream':'s','append':[1],'at':'now'} | 'at' is not valid

@@ -354,6 +354,22 @@ class JobsTest {
   }
 
   @Test
+  void aWaitBeyondTheStreamsExpiryIsRefusedAndTheLeaseGoesOn() {
+    begin();
+    create("o/a", null);
+    var expiry = new StreamRequest.SetLifetime(null, master.wallMillis() + 600_000, null);
+    write(new StreamRequest("o/a", expiry, null, null));
+    Job job = next();
+
+    assertThat(act(job, lease -> new LeaseAction.Defer(lease, 900_000, true, false)))
+        .isInstanceOf(LeaseAction.WaitRefused.class)
+        .asString()
+        .contains("Stream-Expires-At");
+    assertThat(act(job, LeaseAction.Renew::new)).isEqualTo(DONE);
+    assertThat(act(job, lease -> new LeaseAction.Defer(lease, 1000, true, false))).isEqualTo(DONE);
+  }
+
+  @Test
   void waitsBeyondThePoolsMemoryEachEndOnTimeWithFewScans() {
     limits = new ClaimLimits(1, 4000, 1000);
     begin();

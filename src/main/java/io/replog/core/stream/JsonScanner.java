@@ -11,6 +11,15 @@ import java.util.HexFormat;
 final class JsonScanner {
   private static final int END = -1;
 
+  /** Tells for each byte whether it stands for itself in a string. */
+  private static final boolean[] IS_PLAIN = new boolean[256];
+
+  static {
+    for (int b = ' '; b < IS_PLAIN.length; b++) {
+      IS_PLAIN[b] = b != '"' && b != '\\';
+    }
+  }
+
   private final byte[] text;
   private int at;
 
@@ -50,6 +59,11 @@ final class JsonScanner {
 
   /** Moves past one value. */
   void skipValue() {
+    skipSpace();
+    if (peek() != '{' && peek() != '[') {
+      skipScalar();
+      return;
+    }
     BitSet isObject = new BitSet();
     int depth = 0;
     do {
@@ -124,11 +138,9 @@ final class JsonScanner {
   }
 
   private void skipRestOfString() {
-    while (!take('"')) {
-      expect(peek() >= ' ', "a closing quote");
-      if (!take('\\')) {
-        at++;
-      } else if (take('u')) {
+    for (skipPlainCharacters(); !take('"'); skipPlainCharacters()) {
+      expect(take('\\'), "a closing quote");
+      if (take('u')) {
         for (int i = 0; i < 4; i++) {
           expect(peek() != END && HexFormat.isHexDigit(peek()), "a hexadecimal digit");
           at++;
@@ -138,6 +150,15 @@ final class JsonScanner {
         at++;
       }
     }
+  }
+
+  /** Most bytes of a body pass this loop, so it keeps its position in a register. */
+  private void skipPlainCharacters() {
+    int next = at;
+    while (next < text.length && IS_PLAIN[text[next] & 0xff]) {
+      next++;
+    }
+    at = next;
   }
 
   private boolean take(char c) {

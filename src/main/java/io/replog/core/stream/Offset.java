@@ -1,5 +1,7 @@
 package io.replog.core.stream;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import java.util.HexFormat;
 
 /**
@@ -16,6 +18,7 @@ public record Offset(long n, int sum) {
   private static final int DIGITS = 16;
   private static final int SUM_DIGITS = 8;
   private static final long LIMIT = 10_000_000_000_000_000L;
+  private static final byte[] ZERO = "0000000000000000-00000000".getBytes(ISO_8859_1);
 
   /** The beginning on the protocol's reference server, which some clients build themselves. */
   private static final String FOREIGN_BEGINNING = "0000000000000000_0000000000000000";
@@ -56,6 +59,15 @@ public record Offset(long n, int sum) {
   /** The text has no underscore, because the Yjs server adds 1 to a number behind one. */
   @Override
   public String toString() {
-    return Long.toString(LIMIT + n).substring(1) + "-" + HexFormat.of().toHexDigits(sum);
+    byte[] text = ZERO.clone();
+    int at = DIGITS;
+    for (long rest = n; rest > 0; rest /= 10) {
+      text[--at] = (byte) ('0' + rest % 10);
+    }
+    at = text.length;
+    for (int rest = sum; rest != 0; rest >>>= 4) {
+      text[--at] = (byte) HexFormat.of().toLowHexDigit(rest);
+    }
+    return new String(text, ISO_8859_1);
   }
 }

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.core.stream.JsonSpan;
 import io.replog.json.JsonFactories;
-import java.util.Arrays;
 import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -63,13 +62,11 @@ final class JsonMembers {
 
   /** Rejects the first of these members that the object has. */
   void forbid(String why, String... names) {
-    Arrays.stream(names)
-        .filter(this::has)
-        .findFirst()
-        .ifPresent(
-            name -> {
-              throw invalid(name, why);
-            });
+    for (String name : names) {
+      if (has(name)) {
+        throw invalid(name, why);
+      }
+    }
   }
 
   /** Parses a string, or returns null if the member is absent. */

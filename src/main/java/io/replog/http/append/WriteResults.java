@@ -7,30 +7,38 @@ import io.micronaut.http.HttpHeaders;
 import io.micronaut.http.HttpResponse;
 import io.micronaut.http.MediaType;
 import io.micronaut.http.MutableHttpResponse;
+import io.netty.util.AsciiString;
 import io.replog.core.stream.Receipt;
 import io.replog.http.problem.Json;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.SortedMap;
 import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.io.SerializedString;
 
 /** Joins the responses that single writes would get into that of {@code POST /v1/writes}. */
 final class WriteResults {
   /** The members of a result whose values are strings, by the header that they stand for. */
-  private static final List<Map.Entry<String, String>> STRINGS =
+  private static final List<Member> STRINGS =
       List.of(
-          Map.entry(StreamResponses.NEXT_OFFSET, "offset"), Map.entry(Receipt.HEADER, "receipt"));
+          new Member(StreamResponses.NEXT_OFFSET, "offset"), new Member(Receipt.HEADER, "receipt"));
 
   /** These headers have a whole number or {@code true}, which is JSON already. */
-  private static final List<Map.Entry<String, String>> LITERALS =
+  private static final List<Member> LITERALS =
       List.of(
-          Map.entry(StreamRequestReader.CLOSED, "closed"),
-          Map.entry(StreamRequestReader.PRODUCER_EPOCH, "epoch"),
-          Map.entry(StreamRequestReader.PRODUCER_SEQ, "seq"),
-          Map.entry(StreamResponses.EXPECTED_SEQ, "expectedSeq"),
-          Map.entry(StreamResponses.RECEIVED_SEQ, "receivedSeq"),
-          Map.entry(HttpHeaders.RETRY_AFTER, "retryAfter"));
+          new Member(StreamRequestReader.CLOSED, "closed"),
+          new Member(StreamRequestReader.PRODUCER_EPOCH, "epoch"),
+          new Member(StreamRequestReader.PRODUCER_SEQ, "seq"),
+          new Member(StreamResponses.EXPECTED_SEQ, "expectedSeq"),
+          new Member(StreamResponses.RECEIVED_SEQ, "receivedSeq"),
+          new Member(HttpHeaders.RETRY_AFTER, "retryAfter"));
+
+  /** Both names keep their hash or their encoding, because each result needs them again. */
+  private record Member(AsciiString header, SerializedString name) {
+    Member(String header, String name) {
+      this(AsciiString.cached(header), new SerializedString(name));
+    }
+  }
 
   private WriteResults() {}
 
@@ -80,15 +88,15 @@ final class WriteResults {
     HttpHeaders headers = response.getHeaders();
     json.writeNumberProperty("status", response.code());
     for (var member : STRINGS) {
-      String value = headers.get(member.getKey());
+      String value = headers.get(member.header());
       if (value != null) {
-        json.writeStringProperty(member.getValue(), value);
+        json.writeName(member.name()).writeString(value);
       }
     }
     for (var member : LITERALS) {
-      String value = headers.get(member.getKey());
+      String value = headers.get(member.header());
       if (value != null) {
-        json.writeName(member.getValue()).writeRawValue(value);
+        json.writeName(member.name()).writeRawValue(value);
       }
     }
     if (response.body() instanceof byte[] problem) {

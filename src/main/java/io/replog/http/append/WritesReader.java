@@ -192,8 +192,10 @@ final class WritesReader {
 
   /** Only such an id is the same in the header {@code Producer-Id}, whichever program sends it. */
   private static String checkId(String id) {
-    if (!id.chars().allMatch(c -> c >= ' ' && c <= '~')) {
-      throw new IllegalArgumentException("it must be printable ASCII");
+    for (int i = 0; i < id.length(); i++) {
+      if (id.charAt(i) < ' ' || id.charAt(i) > '~') {
+        throw new IllegalArgumentException("it must be printable ASCII");
+      }
     }
     return Producer.checkId(id);
   }

@@ -44,6 +44,9 @@ public final class RequestCheck {
   /** Browsers and Prometheus send fewer than 30. */
   private static final int MAX_LIST_VALUES = 64;
 
+  private static final List<AsciiString> LIST_HEADERS =
+      List.of(HttpHeaderNames.ACCEPT, HttpHeaderNames.CONTENT_TYPE, AsciiString.cached("prefer"));
+
   private static final Problem BAD_FRAMING =
       Problem.invalid("Transfer-Encoding must be chunked, once, without Content-Length");
   private static final Problem WEBSOCKET_DRAFT =
@@ -145,10 +148,10 @@ public final class RequestCheck {
    * keeps objects for each value: an {@code Accept} header of 8 KB would take 350 KB.
    */
   public static @Nullable Problem longLists(HttpRequest request) {
-    long values = 1 + request.uri().chars().filter(c -> c == '&' || c == ';').count();
-    for (String name : List.of("Accept", "Content-Type", "Prefer")) {
+    long values = 1 + separators(request.uri(), '&');
+    for (AsciiString name : LIST_HEADERS) {
       for (String list : request.headers().getAll(name)) {
-        values += 1 + list.chars().filter(c -> c == ',' || c == ';').count();
+        values += 1 + separators(list, ',');
       }
     }
     return values <= MAX_LIST_VALUES
@@ -157,6 +160,15 @@ public final class RequestCheck {
             "the query, Accept, Content-Type and Prefer may together have at most "
                 + MAX_LIST_VALUES
                 + " values and parameters");
+  }
+
+  /** Counts a separator and the semicolons. */
+  private static int separators(String list, char separator) {
+    int count = 0;
+    for (int i = 0; i < list.length(); i++) {
+      count += list.charAt(i) == separator || list.charAt(i) == ';' ? 1 : 0;
+    }
+    return count;
   }
 
   private static boolean hasAsciiPath(String target) {

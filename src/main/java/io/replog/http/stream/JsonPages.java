@@ -17,6 +17,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.IntFunction;
 import tools.jackson.core.JsonGenerator;
+import tools.jackson.core.io.JsonStringEncoder;
 
 /**
  * Makes the responses of polls, claims and {@code show=appends}, in which a page is a JSON object.
@@ -27,7 +28,7 @@ public final class JsonPages {
   /** Returns one page with further members, which are strings or numbers. */
   public static MutableHttpResponse<?> one(ReadResult result, Map<String, ?> more, PageBody body) {
     add(result, more, body);
-    return body.sendWith(head(), false);
+    return body.sendWith(head(), () -> false);
   }
 
   /** Returns an object with the array {@code pages}. */
@@ -49,32 +50,30 @@ public final class JsonPages {
       add(results.get(i), more.apply(i), body);
     }
     body.add("]}");
-    return body.sendWith(head().header("Vary", "Accept-Encoding"), mayCompress);
+    return body.sendWith(head().header("Vary", "Accept-Encoding"), () -> mayCompress);
   }
 
   /** Makes an itemized page the whole body, with the offset of each append. */
   static void addAppends(StreamRow row, Page page, PageBody body) {
-    body.add("{\"contentType\":");
-    body.add(ByteBuffer.wrap(Json.bytes(json -> json.writeString(row.settings().contentType()))));
-    body.add(",\"appends\":[");
     boolean isJson = row.isJson();
+    StringBuilder text = new StringBuilder(128).append("{\"contentType\":\"");
+    JsonStringEncoder.getInstance().quoteAsString(row.settings().contentType(), text);
+    text.append("\",\"appends\":[");
     String separator = "";
     for (Page.Item item : page.items()) {
+      text.append(separator).append("{\"offset\":\"").append(item.end());
+      body.add(text.append(isJson ? "\",\"messages\":[" : "\",\"base64\":\"").toString());
       ByteBuffer data = ByteBuffer.wrap(page.body(), item.from(), item.length());
-      body.add(
-          separator
-              + "{\"offset\":\""
-              + item.end()
-              + (isJson ? "\",\"messages\":[" : "\",\"base64\":\""));
       if (isJson) {
         body.add(data);
       } else {
         body.addBase64(data);
       }
-      body.add(isJson ? "]}" : "\"}");
+      text.setLength(0);
+      text.append(isJson ? "]}" : "\"}");
       separator = ",";
     }
-    body.add("]}");
+    body.add(text.append("]}").toString());
   }
 
   private static MutableHttpResponse<?> head() {

@@ -25,6 +25,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -99,9 +100,9 @@ public final class PageBody implements ChunkSource {
   }
 
   /** Returns the response with this body. */
-  MutableHttpResponse<?> sendWith(MutableHttpResponse<?> head, boolean mayCompress) {
+  MutableHttpResponse<?> sendWith(MutableHttpResponse<?> head, BooleanSupplier mayCompress) {
     long length = queuedBytes + restBytes;
-    if (mayCompress && length >= MIN_GZIP_BYTES && !isLastOfConnection()) {
+    if (length >= MIN_GZIP_BYTES && mayCompress.getAsBoolean() && !isLastOfConnection()) {
       gzip = new GzipChunks();
       head.header("Content-Encoding", "gzip");
     } else if (rest == null && queuedBytes <= MemoryBudget.MIN_CHUNK_BYTES) {
@@ -189,6 +190,10 @@ public final class PageBody implements ChunkSource {
     while (!pieces.isEmpty()) {
       Piece piece = pieces.element();
       ByteBuffer bytes = piece.bytes();
+      if (!piece.asBase64() && bytes.remaining() <= chunk.remaining()) {
+        chunk.put(pieces.remove().bytes());
+        continue;
+      }
       int room = piece.asBase64() ? chunk.remaining() / 4 * 3 : chunk.remaining();
       ByteBuffer part = bytes.slice(bytes.position(), Math.min(room, bytes.remaining()));
       bytes.position(bytes.position() + part.remaining());

@@ -191,7 +191,7 @@ final class StreamRead {
       body.addJoined(read);
     }
     String type = query.showsAppends() ? MediaType.APPLICATION_JSON : row.settings().contentType();
-    return body.sendWith(response.header(HttpHeaders.CONTENT_TYPE, type), query.mayCompress());
+    return body.sendWith(response.header(HttpHeaders.CONTENT_TYPE, type), query::mayCompress);
   }
 
   /**

@@ -34,6 +34,8 @@
     <junit.version>6.1.3</junit.version>
     <picocli.version>4.7.7</picocli.version>
     <jspecify.version>1.0.1</jspecify.version>
+    <httpcore.version>5.5.1</httpcore.version>
+    <tls-channel.version>0.10.1</tls-channel.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.4.1</awaitility.version>
     <archunit.version>1.5.1</archunit.version>
@@ -504,6 +506,17 @@
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
       <version>${hdrhistogram.version}</version>
+    </dependency>
+    <!-- the Java client parses HTTP with HttpCore, and drives its TLS engine with tls-channel -->
+    <dependency>
+      <groupId>org.apache.httpcomponents.core5</groupId>
+      <artifactId>httpcore5</artifactId>
+      <version>${httpcore.version}</version>
+    </dependency>
+    <dependency>
+      <groupId>com.github.marianobarrios</groupId>
+      <artifactId>tls-channel</artifactId>
+      <version>${tls-channel.version}</version>
     </dependency>
     <dependency>
       <groupId>org.jspecify</groupId>

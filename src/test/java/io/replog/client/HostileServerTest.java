@@ -60,8 +60,7 @@ class HostileServerTest {
     try (StubNode node = new StubNode();
         var transport = new Transport(node.url(), Limits.DEFAULT, Credentials.NONE)) {
       node.answers(200, "text/event-stream", ("data:" + "a".repeat(1 << 20) + "\n").repeat(8));
-      try (var events =
-          new RecordStream(transport, transport.send(transport.request("/", "*/*"), null))) {
+      try (var events = new RecordStream(transport, transport.send(Request.of("GET", "/"), null))) {
         assertThatThrownBy(events::nextEvent).hasMessageContaining("longer than 7 MiB");
       }
     }

@@ -16,8 +16,6 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** A transfer that makes progress may take longer than the client's timeouts. */
 @Tag("slow")
@@ -63,19 +61,6 @@ class SlowTransferTest {
       assertThatThrownBy(() -> client.append(append))
           .isInstanceOf(LostAnswerException.class)
           .hasRootCauseMessage("the node is silent");
-    }
-  }
-
-  /** Since JDK 26, a request's own timeout would also end its body. */
-  @ParameterizedTest
-  @ValueSource(ints = {1, 2 << 20})
-  void aRequestWithATimeLimitHasNoTimeoutOfTheJdk(int uploadBytes) throws Exception {
-    try (StubNode node = new StubNode().answers(200, "text/plain", "body");
-        var transport = new Transport(node.url(), Limits.DEFAULT, Credentials.NONE)) {
-      var request = ReplogClient.request(transport, "POST", "/", "x".repeat(uploadBytes));
-      var response = transport.send(request, Duration.ofMinutes(1));
-      assertThat(response.request().timeout()).isEmpty();
-      assertThat(transport.body(response)).isEqualTo("body");
     }
   }
 

@@ -134,6 +134,12 @@ public final class TestIdentities {
                 new JcaContentSignerBuilder("SHA256withECDSA").build(AUTHORITY_KEYS.key())));
   }
 
+  /** Returns an identity whose certificate names only this host. */
+  public static NodeIdentity ofHost(String secret, String host) {
+    return ClusterAuthority.issue(
+        List.of(new ClusterAuthority(secret + "-".repeat(32))), List.of(host));
+  }
+
   public static NodeIdentity identity(String... secrets) {
     StringBuilder file = new StringBuilder();
     for (String secret : secrets) {

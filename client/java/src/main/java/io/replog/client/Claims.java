@@ -1,8 +1,5 @@
 package io.replog.client;
 
-import java.io.InputStream;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,16 +35,14 @@ final class Claims {
   }
 
   private List<JsonPage> claimAt(Transport node, int pages) throws ClientException {
-    HttpResponse<InputStream> response =
+    Response response =
         node.send(
-            node.request(pages == 1 ? path : path + "&pages=" + pages, "application/json")
-                .POST(HttpRequest.BodyPublishers.noBody()),
-            NamedStream.TIMEOUT);
-    if (response.statusCode() != 200 && response.statusCode() != 204) {
+            Request.of("POST", pages == 1 ? path : path + "&pages=" + pages), NamedStream.TIMEOUT);
+    if (response.status() != 200 && response.status() != 204) {
       throw node.errorFrom(response);
     }
     String body = JsonPage.body(node, response);
-    if (response.statusCode() == 204) {
+    if (response.status() == 204) {
       return List.of();
     }
     String array = pages == 1 ? null : Json.takeOut(body, "pages").member();

@@ -3,8 +3,6 @@ package io.replog.client;
 import static java.util.Objects.requireNonNull;
 
 import io.replog.client.Retries.Kind;
-import java.io.InputStream;
-import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -84,15 +82,15 @@ final class Commit {
   }
 
   private Result attempt(Transport node) throws ClientException {
-    HttpResponse<InputStream> response =
-        node.send(ReplogClient.request(node, "POST", "/v1/writes", body()), NamedStream.TIMEOUT);
-    if (response.statusCode() != 200) {
+    Response response =
+        node.send(Request.ofJson("POST", "/v1/writes", body()), NamedStream.TIMEOUT);
+    if (response.status() != 200) {
       ClientException error = node.errorFrom(response);
       if (namesCall && error.status() == 400 && ("" + error).contains(UNKNOWN_CALL)) {
         namesCall = false;
         return attempt(node);
       }
-      if (response.statusCode() == 404 && !(error instanceof CommitRefusedException)) {
+      if (response.status() == 404 && !(error instanceof CommitRefusedException)) {
         error = new ProblemException(NO_ROUTE);
         error.setFinal(call.isInDoubt());
       }

@@ -2,7 +2,6 @@ package io.replog.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
@@ -25,7 +24,7 @@ public record HistoryPage(
   }
 
   /** Parses the response to a read with {@code show=appends}. */
-  static HistoryPage parse(Transport node, HttpResponse<?> head, String start, StreamPage body)
+  static HistoryPage parse(Transport node, Response head, String start, StreamPage body)
       throws BadAnswerException {
     Json.Parts document = Json.takeOut(new String(body.data(), UTF_8), "appends");
     String type = node.parse(head, document.rest(), (json, text) -> json.text("contentType"));
@@ -53,7 +52,7 @@ public record HistoryPage(
   }
 
   private static StreamPage append(
-      Transport node, HttpResponse<?> head, String element, String type, StreamPage page)
+      Transport node, Response head, String element, String type, StreamPage page)
       throws BadAnswerException {
     Json.Parts parts = Json.takeOut(element, "messages");
     Json append = node.parse(head, parts.rest(), (json, text) -> json);

@@ -4,7 +4,6 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
@@ -27,7 +26,7 @@ final class JobThreads {
   private @Nullable Throwable failure;
 
   /** Set once the run claims no more. It then ends a claim that still waits. */
-  private @Nullable CompletableFuture<Boolean> ending;
+  private @Nullable Alarm ending;
 
   /** The work for one page. */
   interface Task {
@@ -75,7 +74,7 @@ final class JobThreads {
   /** Lets running handlers finish, and begins no other. */
   synchronized void endClaims() {
     if (ending == null) {
-      ending = Transport.after(WorkerThread.TO_END_CLAIM.toMillis(), claimer::endClaim);
+      ending = Alarm.after(WorkerThread.TO_END_CLAIM, claimer::endClaim);
       running.forEach(WorkerThread::beginDrain);
       notifyAll();
     }
@@ -115,7 +114,7 @@ final class JobThreads {
     }
     threads.shutdown();
     if (ending != null) {
-      ending.complete(true);
+      ending.cancel();
     }
     if (isInterrupted) {
       Thread.currentThread().interrupt();

@@ -3,8 +3,6 @@ package io.replog.client;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static java.util.Objects.requireNonNullElse;
 
-import java.io.InputStream;
-import java.net.http.HttpResponse;
 import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
@@ -15,12 +13,11 @@ import org.jspecify.annotations.Nullable;
  * @param page null unless the status is 200
  */
 record JsonPage(String name, String from, int status, Json head, @Nullable StreamPage page) {
-  static String body(Transport node, HttpResponse<InputStream> response) throws ClientException {
+  static String body(Transport node, Response response) throws ClientException {
     return new String(node.bytes(response, NamedStream.MAX_PAGE_BYTES), UTF_8);
   }
 
-  static JsonPage parse(Transport node, HttpResponse<?> response, String body)
-      throws BadAnswerException {
+  static JsonPage parse(Transport node, Response response, String body) throws BadAnswerException {
     // the messages bypass the parser, so that they stay exactly as they were written
     Json.Parts parts = Json.takeOut(body, "messages");
     try {

@@ -5,7 +5,6 @@ import static java.util.Objects.requireNonNullElse;
 
 import io.replog.client.Retries.Kind;
 import io.replog.json.JsonValues;
-import java.net.http.HttpRequest;
 import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
@@ -32,11 +31,9 @@ final class Lease {
     this.attempt = requireNonNullElse(claimed.head().number("attempt"), 1L);
   }
 
-  static HttpRequest.Builder request(
-      Transport node, String reader, String stream, JsonValues.Content members) {
-    String path =
-        "/v1/leases/%s/%s".formatted(NamedStream.encode(reader), NamedStream.encodeName(stream));
-    return ReplogClient.request(node, "POST", path, Json.write(members));
+  static Request request(String reader, String stream, JsonValues.Content members) {
+    String path = "/v1/leases/" + NamedStream.encode(reader) + "/" + NamedStream.encodeName(stream);
+    return Request.ofJson("POST", path, Json.write(members));
   }
 
   String stream() {
@@ -116,7 +113,7 @@ final class Lease {
           details.write(out);
         };
     try {
-      call.send(node -> node.body(node.expect(204, request(node, reader, stream, members))));
+      call.send(node -> node.body(node.expect(204, request(reader, stream, members))));
       return true;
     } catch (ProblemException e) {
       if (e.status() != 409) {

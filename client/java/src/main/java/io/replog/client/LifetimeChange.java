@@ -1,8 +1,6 @@
 package io.replog.client;
 
 import io.replog.client.Retries.Kind;
-import java.io.InputStream;
-import java.net.http.HttpResponse;
 
 /**
  * One call of {@link NamedStream#setLifetime}. A repeated request could undo somebody's later
@@ -22,7 +20,7 @@ record LifetimeChange(NamedStream stream, Lifetime wanted, String at) {
   }
 
   private String sendTo(Transport node) throws ClientException {
-    HttpResponse<InputStream> head =
+    Response head =
         NamedStream.request(
             node,
             wanted.equals(Lifetime.UNLIMITED) ? "DELETE" : "PUT",
@@ -35,7 +33,7 @@ record LifetimeChange(NamedStream stream, Lifetime wanted, String at) {
                 : Times.format(Times.check(wanted.expiresAt(), "an expiry")),
             "If-Match",
             at);
-    if (head.statusCode() == 204) {
+    if (head.status() == 204) {
       return node.body(head);
     }
     throw node.errorFrom(head);

@@ -2,11 +2,9 @@ package io.replog.client;
 
 import io.replog.client.Retries.Kind;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.io.PrintWriter;
 import java.io.Reader;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.function.Consumer;
@@ -97,7 +95,7 @@ public final class LogReader {
   }
 
   private void copy(String path, PrintWriter out) throws ClientException {
-    record Opened(Transport node, HttpResponse<InputStream> response) {}
+    record Opened(Transport node, Response response) {}
     Opened opened =
         retries.send(Kind.READ, node -> new Opened(node, node.get(path, "application/json")));
     try (Reader body =

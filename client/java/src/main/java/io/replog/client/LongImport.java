@@ -1,14 +1,12 @@
 package io.replog.client;
 
-import static java.nio.charset.StandardCharsets.US_ASCII;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.net.URLEncoder;
-import java.net.http.HttpRequest;
-import java.net.http.HttpRequest.BodyPublisher;
-import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Base64;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,7 +24,7 @@ final class LongImport {
     return entries.messages().stream().mapToLong(LongImport::jsonBytes).sum() > MAX_JSON_BYTES;
   }
 
-  static HttpRequest.Builder request(Transport node, Append entries) {
+  static Request request(Append entries) {
     Duration timeout = entries.timeout();
     String path =
         "/messages?import=true&body=base64"
@@ -34,14 +32,12 @@ final class LongImport {
             + parameter("j", entries.journal())
             + parameter("timeoutMs", timeout == null ? null : timeout.toMillis())
             + parameter("expectedSequence", entries.expectedSequence());
-    BodyPublisher[] lines =
-        entries.messages().stream()
-            .map(entry -> Base64.getEncoder().encodeToString(entry.getBytes(UTF_8)))
-            .map(line -> BodyPublishers.ofString(line + "\n", US_ASCII))
-            .toArray(BodyPublisher[]::new);
-    return node.request(path, "application/json")
-        .header("Content-Type", "text/plain")
-        .POST(BodyPublishers.concat(lines));
+    List<byte[]> lines = new ArrayList<>();
+    for (String entry : entries.messages()) {
+      lines.add(Base64.getEncoder().encode(entry.getBytes(UTF_8)));
+      lines.add(new byte[] {'\n'});
+    }
+    return Request.of("POST", path).header("Content-Type", "text/plain").body(lines);
   }
 
   private static long jsonBytes(String entry) {

@@ -4,7 +4,6 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,8 +80,8 @@ final class MasterWatch {
   }
 
   /** Sends the request on the thread that has made this watch. */
-  <T> T send(Retries.Request<T> request) throws ClientException {
-    CompletableFuture<Boolean> timer = Transport.after(INTERVAL.toMillis(), this::begin);
+  <T> T send(Retries.Attempt<T> request) throws ClientException {
+    Alarm alarm = Alarm.after(INTERVAL, this::begin);
     try {
       return request.sendTo(node);
     } catch (LostAnswerException e) {
@@ -92,7 +91,7 @@ final class MasterWatch {
       }
       throw reason == null ? e : new LostAnswerException(node.url(), reason.text, null);
     } finally {
-      timer.complete(true);
+      alarm.cancel();
       end();
     }
   }
@@ -167,9 +166,9 @@ final class MasterWatch {
       return false;
     }
     try {
-      var response = other.send(other.request(streamPath, "*/*").HEAD(), PROBE_TIMEOUT);
-      Transport.close(response);
-      return CONFIRMED.contains(response.statusCode());
+      var response = other.send(new Request("HEAD", streamPath, "*/*"), PROBE_TIMEOUT);
+      response.close();
+      return CONFIRMED.contains(response.status());
     } catch (LostAnswerException | UnreachableException unconfirmed) {
       return false;
     }

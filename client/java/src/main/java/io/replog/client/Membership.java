@@ -11,18 +11,25 @@ import org.jspecify.annotations.Nullable;
 final class Membership {
   static final String HEADER = "Replog-Cluster";
 
-  private @Nullable String name;
-  private @Nullable URI namedAt;
+  private record Named(String cluster, URI at) {}
+
+  private volatile @Nullable Named last;
 
   /** Returns the name that the node at this URL must have, or else refuse the request. */
-  synchronized @Nullable String nameFor(URI url) {
-    return url.equals(namedAt) ? null : name;
+  @Nullable String nameFor(URI url) {
+    Named named = last;
+    return named == null || url.equals(named.at) ? null : named.cluster;
   }
 
-  synchronized void onNamed(URI url, String cluster) {
-    if (name == null || name.equals(cluster) || url.equals(namedAt)) {
-      name = cluster;
-      namedAt = url;
+  void onNamed(URI url, String cluster) {
+    var named = new Named(cluster, url);
+    if (!named.equals(last)) {
+      synchronized (this) {
+        Named old = last;
+        if (old == null || old.cluster.equals(cluster) || url.equals(old.at)) {
+          last = named;
+        }
+      }
     }
   }
 }

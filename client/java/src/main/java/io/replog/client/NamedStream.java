@@ -4,11 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.client.Retries.Kind;
 import io.replog.text.ProducerIds;
-import java.io.InputStream;
+import java.net.SocketTimeoutException;
 import java.net.URLEncoder;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpTimeoutException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -248,11 +245,10 @@ public final class NamedStream {
     return retries.send(
         Kind.REPEATABLE_WRITE,
         node -> {
-          HttpResponse<InputStream> head =
-              request(node, "PUT", path, NO_BODY, headers.toArray(String[]::new));
+          Response head = request(node, "PUT", path, NO_BODY, headers.toArray(String[]::new));
           answer(node, head);
           return echoed.entrySet().stream()
-              .allMatch(cap -> header(head, cap.getKey()).equals(cap.getValue()));
+              .allMatch(cap -> head.header(cap.getKey()).equals(cap.getValue()));
         });
   }
 
@@ -481,14 +477,14 @@ public final class NamedStream {
     try {
       return call.send(
           node -> {
-            HttpResponse<InputStream> head =
+            Response head =
                 retries
                     .watch(node, false)
                     .ofStream(path)
                     .send(same -> postAs(same, numbers, contentType, "", "", data));
-            expected[0] = seq == 0 ? "" : header(head, "Producer-Expected-Seq");
+            expected[0] = seq == 0 ? "" : head.header("Producer-Expected-Seq");
             Answer answer = answer(node, head);
-            if (head.statusCode() == 204 && !call.isInDoubt()) {
+            if (head.status() == 204 && !call.isInDoubt()) {
               throw LostAnswerException.ofUnexpectedDuplicate();
             }
             return new Stored(answer.page.nextOffset(), answer.receipt);
@@ -564,8 +560,8 @@ public final class NamedStream {
             result -> written(node, result, false));
   }
 
-  Written written(Transport node, HttpResponse<InputStream> head) throws ClientException {
-    return new Written(head.statusCode(), answer(node, head).page.nextOffset());
+  Written written(Transport node, Response head) throws ClientException {
+    return new Written(head.status(), answer(node, head).page.nextOffset());
   }
 
   /** Reads the result of a write in a shared request, or throws its error. */
@@ -584,7 +580,7 @@ public final class NamedStream {
    * @param at empty for no condition
    * @param create the JSON of the header {@code Replog-Create}, or empty
    */
-  HttpResponse<InputStream> postAs(
+  Response postAs(
       Transport node,
       WriteCall.Numbers producer,
       String type,
@@ -657,7 +653,7 @@ public final class NamedStream {
             // hangs
             boolean wasLive = !live[0].isEmpty();
             live[0] = "";
-            if (!wasLive || !(e.getCause() instanceof HttpTimeoutException)) {
+            if (!wasLive || !(e.getCause() instanceof SocketTimeoutException)) {
               throw e;
             }
             return answer(node, request(node, "GET", target, NO_BODY));
@@ -727,51 +723,48 @@ public final class NamedStream {
   }
 
   /** Sends a request that has no body, without the headers whose value is empty. */
-  static HttpResponse<InputStream> request(
-      Transport node, String method, String target, String... headers) throws ClientException {
+  static Response request(Transport node, String method, String target, String... headers)
+      throws ClientException {
     return request(node, method, target, NO_BODY, headers);
   }
 
   /** Sends a request, without the headers whose value is empty. */
-  private static HttpResponse<InputStream> request(
+  private static Response request(
       Transport node, String method, String target, byte[] body, String... headers)
       throws ClientException {
-    HttpRequest.Builder request =
-        node.request(target, "*/*").method(method, HttpRequest.BodyPublishers.ofByteArray(body));
+    Request request = new Request(method, target, "*/*").body(List.of(body));
     for (int i = 0; i < headers.length; i += 2) {
-      if (!headers[i + 1].isEmpty()) {
-        request.header(headers[i], headers[i + 1]);
-      }
+      request.header(headers[i], headers[i + 1]);
     }
     return node.send(request, TIMEOUT);
   }
 
   /** Reads the response to a request for this stream, or throws its error. */
-  StreamPage pageIn(Transport node, HttpResponse<InputStream> head) throws ClientException {
+  StreamPage pageIn(Transport node, Response head) throws ClientException {
     return answer(node, head).page;
   }
 
-  private Answer answer(Transport node, HttpResponse<InputStream> head) throws ClientException {
-    if (head.statusCode() / 100 != 2) {
-      throw onError(node.errorFrom(head), header(head, CLOSED).equals("true"));
+  private Answer answer(Transport node, Response head) throws ClientException {
+    if (head.status() / 100 != 2) {
+      throw onError(node.errorFrom(head), head.header(CLOSED).equals("true"));
     }
     StreamPage page =
         new StreamPage(
             node.bytes(head, MAX_PAGE_BYTES),
-            header(head, TYPE),
-            header(head, NEXT_OFFSET),
-            header(head, "Stream-Up-To-Date").equals("true"),
-            header(head, CLOSED).equals("true"));
+            head.header(TYPE),
+            head.header(NEXT_OFFSET),
+            head.header("Stream-Up-To-Date").equals("true"),
+            head.header(CLOSED).equals("true"));
     String method = head.request().method();
-    boolean isOfStream = head.uri().getRawPath().equals(node.resolve(path).getRawPath());
+    boolean isOfStream = head.request().target().startsWith(path);
     if (isOfStream && !method.equals("DELETE")) {
       if (page.nextOffset().isEmpty()) {
         throw node.badAnswer(head, "the response has no " + NEXT_OFFSET);
       }
-    } else if (!method.equals("GET") && head.statusCode() != 204) {
+    } else if (!method.equals("GET") && head.status() != 204) {
       throw node.badAnswer(head, "a node confirms this request with 204");
     }
-    return new Answer(page, header(head, "Stream-Cursor"), header(head, "Replog-Receipt"));
+    return new Answer(page, head.header("Stream-Cursor"), head.header("Replog-Receipt"));
   }
 
   /** Names the stream in the error that it is closed. */
@@ -780,10 +773,6 @@ public final class NamedStream {
     return error instanceof ProblemException refused && refused.status() == 409 && isClosed
         ? new StreamClosedException(name, refused.problem())
         : error;
-  }
-
-  private static String header(HttpResponse<?> response, String header) {
-    return response.headers().firstValue(header).orElse("");
   }
 
   /** Rejects an empty offset, because a request would leave it out. */
@@ -810,11 +799,22 @@ public final class NamedStream {
 
   /** Returns the name of a stream as a path. */
   static String encodeName(String name) {
-    return encode(name).replace("%2F", "/");
+    return isPlain(name, "/") ? name : encode(name).replace("%2F", "/");
   }
 
   static String encode(String text) {
-    return URLEncoder.encode(Json.encodable(text, "a name or an offset"), UTF_8)
-        .replace("+", "%20");
+    return isPlain(text, "")
+        ? text
+        : URLEncoder.encode(Json.encodable(text, "a name or an offset"), UTF_8).replace("+", "%20");
+  }
+
+  private static boolean isPlain(String text, String further) {
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
+      if (c > 'z' || !(Character.isLetterOrDigit(c) || c == '-' || further.indexOf(c) >= 0)) {
+        return false;
+      }
+    }
+    return true;
   }
 }

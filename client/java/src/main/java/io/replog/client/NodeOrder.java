@@ -1,10 +1,12 @@
 package io.replog.client;
 
 import java.net.URI;
+import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The order in which a client's next call tries the nodes. All its streams, producers and workers
@@ -16,19 +18,33 @@ final class NodeOrder {
 
   private long moves;
 
-  synchronized List<URI> sort(List<URI> nodes) {
-    return nodes.stream()
-        .sorted(Comparator.comparingLong(node -> ranks.getOrDefault(node, 0L)))
-        .toList();
+  /** The node with the lowest rank, if that is known. */
+  private volatile @Nullable URI first;
+
+  List<URI> sort(List<URI> nodes) {
+    if (nodes.size() == 1) {
+      return nodes;
+    }
+    List<URI> sorted = new ArrayList<>(nodes);
+    synchronized (this) {
+      sorted.sort(Comparator.comparingLong(node -> ranks.getOrDefault(node, 0L)));
+    }
+    return sorted;
   }
 
-  synchronized void putFirst(URI node) {
-    moves++;
-    ranks.put(node, -moves);
+  void putFirst(URI node) {
+    if (!node.equals(first)) {
+      synchronized (this) {
+        moves++;
+        ranks.put(node, -moves);
+        first = node;
+      }
+    }
   }
 
   synchronized void putLast(URI node) {
     moves++;
     ranks.put(node, moves);
+    first = null;
   }
 }

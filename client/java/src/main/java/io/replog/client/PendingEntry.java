@@ -161,7 +161,7 @@ final class PendingEntry {
 
   private boolean hasReceipt(Transport node) throws ClientException {
     try {
-      Transport.close(node.get("/messages/" + last + "/receipt", "application/json"));
+      node.get("/messages/" + last + "/receipt", "application/json").close();
       return true;
     } catch (ProblemException e) {
       isUnsatisfiable = e.status() == 410;

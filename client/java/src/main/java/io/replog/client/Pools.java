@@ -1,9 +1,6 @@
 package io.replog.client;
 
 import io.replog.client.Retries.Kind;
-import java.io.InputStream;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -97,9 +94,7 @@ public final class Pools {
   public void forget(String reader, String prefix) throws ClientException {
     retries.send(
         Kind.READ, // it writes no entry
-        node ->
-            node.body(
-                node.expect(204, node.request(path(reader, prefix), "application/json").DELETE())));
+        node -> node.body(node.expect(204, Request.of("DELETE", path(reader, prefix)))));
   }
 
   private static String path(String reader, String prefix) {
@@ -192,7 +187,7 @@ public final class Pools {
       throws ClientException {
     retries.send(
         Kind.READ, // a repetition costs at most one more early attempt
-        node -> node.body(node.expect(204, request(node, "retry", reader, stream, from, flag))));
+        node -> node.body(node.expect(204, request("retry", reader, stream, from, flag))));
   }
 
   /**
@@ -217,11 +212,11 @@ public final class Pools {
     return retries.send(
         Kind.REPEATABLE_WRITE,
         node -> {
-          HttpResponse<InputStream> response =
+          Response response =
               node.send(
-                  request(node, "skip", reader, stream, from, isForced ? "force" : null),
+                  request("skip", reader, stream, from, isForced ? "force" : null),
                   NamedStream.TIMEOUT);
-          if (response.statusCode() != 200) {
+          if (response.status() != 200) {
             throw node.errorFrom(response);
           }
           String body = JsonPage.body(node, response);
@@ -234,15 +229,9 @@ public final class Pools {
         });
   }
 
-  private static HttpRequest.Builder request(
-      Transport node,
-      String action,
-      String reader,
-      String stream,
-      String from,
-      @Nullable String flag) {
+  private static Request request(
+      String action, String reader, String stream, String from, @Nullable String flag) {
     return Lease.request(
-        node,
         reader,
         stream,
         out -> {

@@ -1,8 +1,6 @@
 package io.replog.client;
 
 import java.io.IOException;
-import java.io.InputStream;
-import java.net.http.HttpResponse;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -21,10 +19,10 @@ final class RecordStream implements AutoCloseable {
   static final String POSITION = "position";
 
   private final Transport transport;
-  private final HttpResponse<InputStream> response;
+  private final Response response;
   private final LineReader lines;
 
-  RecordStream(Transport transport, HttpResponse<InputStream> response) {
+  RecordStream(Transport transport, Response response) {
     this.transport = transport;
     this.response = response;
     this.lines = new LineReader(transport.stream(response), MAX_LINE);
@@ -42,8 +40,8 @@ final class RecordStream implements AutoCloseable {
 
   private static RecordStream open(Transport node, String pathAndQuery, String type)
       throws ClientException {
-    HttpResponse<InputStream> response = node.get(pathAndQuery, type);
-    if (!response.headers().firstValue("Content-Type").orElse("").startsWith(type)) {
+    Response response = node.get(pathAndQuery, type);
+    if (!response.header("Content-Type").startsWith(type)) {
       throw node.errorFrom(response);
     }
     return new RecordStream(node, response);
@@ -125,6 +123,6 @@ final class RecordStream implements AutoCloseable {
 
   @Override
   public void close() {
-    Transport.close(response);
+    response.close();
   }
 }

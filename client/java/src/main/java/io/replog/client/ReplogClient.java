@@ -6,12 +6,9 @@ import java.io.InputStream;
 import java.io.PrintWriter;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -47,7 +44,7 @@ public final class ReplogClient implements AutoCloseable {
   private final Membership membership;
   private final Transport transport;
   private final Limits limits;
-  private final Map<URI, ReplogClient> others = new HashMap<>();
+  private final Map<URI, ReplogClient> others = new ConcurrentHashMap<>();
   private final CountDownLatch closed = new CountDownLatch(1);
   private final NodeOrder nodeOrder = new NodeOrder();
   private final AtomicLong epoch = new AtomicLong();
@@ -57,6 +54,9 @@ public final class ReplogClient implements AutoCloseable {
   private final NumberedProducers lastingProducers = new NumberedProducers(false);
   private final Failover failover;
   private final Retries retries;
+
+  /** For streams and commits, which have a failover also if this client has none. */
+  private final Retries patientRetries;
 
   /** For requests that mean this node and no other. */
   private final Retries ownNode;
@@ -128,6 +128,7 @@ public final class ReplogClient implements AutoCloseable {
     this.transport = new Transport(url, limits, credentials, membership);
     this.failover = failover == null ? Failover.DEFAULT : failover;
     this.retries = new Retries(this, failover);
+    this.patientRetries = new Retries(this, this.failover);
     this.ownNode = new Retries(this, null);
   }
 
@@ -266,8 +267,8 @@ public final class ReplogClient implements AutoCloseable {
             appendOnce(
                 node,
                 LongImport.isNeededFor(entries)
-                    ? LongImport.request(node, entries)
-                    : request(node, "POST", "/messages?import=true", entries.json()),
+                    ? LongImport.request(entries)
+                    : Request.ofJson("POST", "/messages?import=true", entries.json()),
                 entries,
                 entries.timeout()));
   }
@@ -289,7 +290,7 @@ public final class ReplogClient implements AutoCloseable {
         Kind.REPEATABLE_WRITE,
         node ->
             appendOnce(
-                node, request(node, "POST", "/messages", json), messages, messages.timeout()));
+                node, Request.ofJson("POST", "/messages", json), messages, messages.timeout()));
   }
 
   /** Starts a producer of messages with {@link Producer.Options#DEFAULT}. */
@@ -460,23 +461,22 @@ public final class ReplogClient implements AutoCloseable {
    */
   Appended appendOnce(Transport node, Append append, @Nullable Duration timeout)
       throws ClientException {
-    return appendOnce(node, request(node, "POST", "/messages", append.json()), append, timeout);
+    return appendOnce(node, Request.ofJson("POST", "/messages", append.json()), append, timeout);
   }
 
   private Appended appendOnce(
-      Transport node, HttpRequest.Builder request, Append append, @Nullable Duration timeout)
+      Transport node, Request request, Append append, @Nullable Duration timeout)
       throws ClientException {
     if (append.keyFitsHeader()) {
       request.header("Idempotency-Key", append.key());
     }
-    HttpResponse<InputStream> response =
+    Response response =
         node.send(request, timeout == null ? null : timeout.plus(limits.beyondTimeout()));
-    int status = response.statusCode();
+    int status = response.status();
     if (status != 201 && status != 202) {
       throw node.errorFrom(response);
     }
-    boolean replayed =
-        response.headers().firstValue("Idempotent-Replayed").orElse("").equals("true");
+    boolean replayed = response.header("Idempotent-Replayed").equals("true");
     return node.parse(
         response,
         node.body(response),
@@ -597,9 +597,8 @@ public final class ReplogClient implements AutoCloseable {
         node -> {
           // the master waits for steps of compaction, and then for the archive
           Duration timeout = limits.answer().plus(limits.beyondTimeout());
-          HttpResponse<InputStream> response =
-              node.send(request(node, "POST", "/trim", json), timeout);
-          if (response.statusCode() != 200) {
+          Response response = node.send(Request.ofJson("POST", "/trim", json), timeout);
+          if (response.status() != 200) {
             throw node.errorFrom(response);
           }
           return node.parse(response, node.body(response), Trimmed::of);
@@ -619,8 +618,7 @@ public final class ReplogClient implements AutoCloseable {
     return retries.<Long>send(
         Kind.REPEATABLE_WRITE,
         node -> {
-          HttpResponse<InputStream> response =
-              node.expect(202, request(node, "POST", "/erase", json));
+          Response response = node.expect(202, Request.ofJson("POST", "/erase", json));
           return node.parse(
               response, node.body(response), (answer, text) -> answer.number("sequence"));
         });
@@ -648,8 +646,7 @@ public final class ReplogClient implements AutoCloseable {
     return retries.send(
         Kind.READ,
         node -> {
-          try (InputStream body =
-              node.stream(node.expect(200, node.request(path, "application/vnd.replog.kept")))) {
+          try (InputStream body = node.stream(node.get(path, "application/vnd.replog.kept"))) {
             return body.readNBytes(maxBytes);
           } catch (IOException e) {
             throw node.lostAnswer(e);
@@ -665,8 +662,7 @@ public final class ReplogClient implements AutoCloseable {
   public void giveUpFile(String name) throws ClientException {
     String path = "/kept/" + URLEncoder.encode(name, StandardCharsets.UTF_8);
     retries.send(
-        Kind.REPEATABLE_WRITE,
-        node -> node.body(node.expect(204, node.request(path, JSON).DELETE())));
+        Kind.REPEATABLE_WRITE, node -> node.body(node.expect(204, Request.of("DELETE", path))));
   }
 
   /** Returns the secondaries that this node knows. */
@@ -683,14 +679,13 @@ public final class ReplogClient implements AutoCloseable {
   public void removeSecondary(String id) throws ClientException {
     String path = "/secondaries/" + URLEncoder.encode(id, StandardCharsets.UTF_8);
     retries.send(
-        Kind.SINGLE_WRITE, node -> node.body(node.expect(202, node.request(path, JSON).DELETE())));
+        Kind.SINGLE_WRITE, node -> node.body(node.expect(202, Request.of("DELETE", path))));
   }
 
   /** Checks whether the node is ready. This method does not retry. */
   public Health health() throws ClientException {
-    HttpResponse<InputStream> response =
-        transport.send(transport.request(Transport.READINESS, JSON), limits.answer());
-    int status = response.statusCode();
+    Response response = transport.send(Request.of("GET", Transport.READINESS), limits.answer());
+    int status = response.status();
     if (status != 200 && status != 503) {
       throw transport.errorFrom(response);
     }
@@ -707,14 +702,13 @@ public final class ReplogClient implements AutoCloseable {
   public void setFaults(Faults faults) throws ClientException {
     ownNode.send(
         Kind.SINGLE_WRITE,
-        node -> node.body(node.expect(200, request(node, "PUT", "/faults", faults.json()))));
+        node -> node.body(node.expect(200, Request.ofJson("PUT", "/faults", faults.json()))));
   }
 
   /** Removes all artificial faults. */
   public void clearFaults() throws ClientException {
     ownNode.send(
-        Kind.SINGLE_WRITE,
-        node -> node.body(node.expect(204, node.request("/faults", JSON).DELETE())));
+        Kind.SINGLE_WRITE, node -> node.body(node.expect(204, Request.of("DELETE", "/faults"))));
   }
 
   /** Returns whether artificial faults are enabled on this node. */
@@ -722,20 +716,13 @@ public final class ReplogClient implements AutoCloseable {
     return ownNode.send(
         Kind.READ,
         node -> {
-          HttpResponse<InputStream> response =
-              node.send(node.request("/faults", JSON), limits.answer());
-          if (response.statusCode() != 200 && response.statusCode() != 404) {
+          Response response = node.send(Request.of("GET", "/faults"), limits.answer());
+          if (response.status() != 200 && response.status() != 404) {
             throw node.errorFrom(response);
           }
           node.body(response);
-          return response.statusCode() == 200;
+          return response.status() == 200;
         });
-  }
-
-  static HttpRequest.Builder request(Transport node, String method, String path, String json) {
-    return node.request(path, JSON)
-        .header("Content-Type", JSON)
-        .method(method, HttpRequest.BodyPublishers.ofString(json));
   }
 
   /**
@@ -767,8 +754,13 @@ public final class ReplogClient implements AutoCloseable {
   }
 
   /** Returns the transport to a node, which closes with this client. */
-  synchronized Transport transport(URI node) {
-    return node.equals(url()) || closed.getCount() == 0
+  Transport transport(URI node) {
+    ReplogClient known = node.equals(url()) ? this : others.get(node);
+    return known == null ? newTransport(node) : known.transport;
+  }
+
+  private synchronized Transport newTransport(URI node) {
+    return closed.getCount() == 0
         ? transport
         : others.computeIfAbsent(node, url -> at(url, membership)).transport;
   }
@@ -811,7 +803,7 @@ public final class ReplogClient implements AutoCloseable {
 
   /** The default stands for the failover of this client. */
   private Retries patient(Failover wanted) {
-    return new Retries(this, wanted.equals(Failover.DEFAULT) ? failover : wanted);
+    return wanted.equals(Failover.DEFAULT) ? patientRetries : new Retries(this, wanted);
   }
 
   private <T> T get(String path, BiFunction<Json, String, @Nullable T> reader)

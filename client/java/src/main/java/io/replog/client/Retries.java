@@ -54,7 +54,7 @@ final class Retries {
     SINGLE_WRITE
   }
 
-  interface Request<T> {
+  interface Attempt<T> {
     T sendTo(Transport node) throws ClientException;
   }
 
@@ -93,7 +93,7 @@ final class Retries {
   }
 
   /** Returns the first result of a request, like {@link Call#send}. */
-  <T> T send(Kind kind, Request<T> request) throws ClientException {
+  <T> T send(Kind kind, Attempt<T> request) throws ClientException {
     return call(kind).send(request);
   }
 
@@ -169,7 +169,7 @@ final class Retries {
      * @throws LostAnswerException also for another failure of a write, if an earlier attempt may
      *     have succeeded
      */
-    <T> T send(Request<T> request) throws ClientException {
+    <T> T send(Attempt<T> request) throws ClientException {
       ClientException cause = null;
       int causeIndex = -1;
       List<URI> nodes = order.sort(urls);

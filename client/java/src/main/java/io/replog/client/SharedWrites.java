@@ -5,9 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import io.replog.client.WriteLane.Outcome;
 import io.replog.json.JsonValues;
 import java.io.ByteArrayOutputStream;
-import java.io.InputStream;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -27,8 +24,6 @@ final class SharedWrites {
 
   /** How long writes go alone after a proxy has refused the route. */
   private static final Duration AFTER_REFUSAL = Duration.ofMinutes(1);
-
-  private static final String JSON = "application/json";
 
   private final Transport node;
   private final boolean isEnabled;
@@ -60,13 +55,13 @@ final class SharedWrites {
    * @param write the members of the write in a shared request
    * @param alone sends the same write as a plain request
    */
-  <T> T append(JsonValues.Content write, Retries.Request<T> alone, ResultReader<T> reader)
+  <T> T append(JsonValues.Content write, Retries.Attempt<T> alone, ResultReader<T> reader)
       throws ClientException {
     return send(appends, write, alone, reader);
   }
 
   /** Like {@link #append}, for a reader's position. */
-  <T> T position(JsonValues.Content write, Retries.Request<T> alone, ResultReader<T> reader)
+  <T> T position(JsonValues.Content write, Retries.Attempt<T> alone, ResultReader<T> reader)
       throws ClientException {
     return send(positions, write, alone, reader);
   }
@@ -89,7 +84,7 @@ final class SharedWrites {
   }
 
   private <T> T send(
-      WriteLane lane, JsonValues.Content members, Retries.Request<T> alone, ResultReader<T> reader)
+      WriteLane lane, JsonValues.Content members, Retries.Attempt<T> alone, ResultReader<T> reader)
       throws ClientException {
     if (!isEnabled || isRefused() || Thread.currentThread().isInterrupted()) {
       return alone.sendTo(node);
@@ -170,13 +165,9 @@ final class SharedWrites {
       body.writeBytes(writes.get(i));
     }
     body.writeBytes("]}".getBytes(UTF_8));
-    HttpResponse<InputStream> response =
-        node.send(
-            node.request("/v1/writes", JSON)
-                .header("Content-Type", JSON)
-                .POST(HttpRequest.BodyPublishers.ofByteArray(body.toByteArray())),
-            NamedStream.TIMEOUT);
-    if (response.statusCode() != 200) {
+    Response response =
+        node.send(Request.ofJson("POST", "/v1/writes", body.toByteArray()), NamedStream.TIMEOUT);
+    if (response.status() != 200) {
       throw node.errorFrom(response);
     }
     return node.parse(

@@ -1,8 +1,6 @@
 package io.replog.client;
 
 import io.replog.client.Retries.Kind;
-import java.io.InputStream;
-import java.net.http.HttpResponse;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -131,13 +129,12 @@ public final class StreamHistory {
     return retries.send(
         Kind.READ,
         node -> {
-          HttpResponse<InputStream> head =
-              NamedStream.request(node, "GET", stream.path() + "?" + query);
+          Response head = NamedStream.request(node, "GET", stream.path() + "?" + query);
           StreamPage body = stream.pageIn(node, head);
-          String start =
-              head.headers()
-                  .firstValue("Replog-Start-Offset")
-                  .orElseThrow(() -> node.badAnswer(head, "the page lacks its start offset"));
+          String start = head.header("Replog-Start-Offset");
+          if (start.isEmpty()) {
+            throw node.badAnswer(head, "the page lacks its start offset");
+          }
           HistoryPage page = HistoryPage.parse(node, head, start, body);
           if (page.appends().size() > appends) {
             throw node.badAnswer(head, "the page has more appends than the request allows");

@@ -1,8 +1,6 @@
 package io.replog.client;
 
 import io.replog.client.NamedStream.Caps;
-import java.io.InputStream;
-import java.net.http.HttpResponse;
 import java.time.DateTimeException;
 import org.jspecify.annotations.Nullable;
 
@@ -12,23 +10,22 @@ public record StreamInfo(
 
   /** Asks one node with {@code HEAD}. */
   static StreamInfo of(NamedStream stream, Transport node) throws ClientException {
-    HttpResponse<InputStream> head = NamedStream.request(node, "HEAD", stream.path());
-    int status = head.statusCode();
+    Response head = NamedStream.request(node, "HEAD", stream.path());
+    int status = head.status();
     if (status / 100 == 4 && status != 421 && status != 429) {
       // a HEAD has no body, so a GET fetches the cause of a final refusal, and throws it
-      Transport.close(head);
+      head.close();
       stream.pageIn(node, NamedStream.request(node, "GET", stream.path() + "?offset=now"));
       head = NamedStream.request(node, "HEAD", stream.path());
     }
     StreamPage end = stream.pageIn(node, head);
+    String expiry = head.header("Stream-Expires-At");
     try {
       return new StreamInfo(
           end.contentType(),
           end.nextOffset(),
           end.closed(),
-          Lifetime.of(
-              number(head, "Stream-TTL"),
-              head.headers().firstValue("Stream-Expires-At").orElse(null)),
+          Lifetime.of(number(head, "Stream-TTL"), expiry.isEmpty() ? null : expiry),
           Caps.of(
               number(head, "Replog-Max-Appends"),
               number(head, "Replog-Max-Bytes"),
@@ -38,7 +35,8 @@ public record StreamInfo(
     }
   }
 
-  private static @Nullable Long number(HttpResponse<?> head, String header) {
-    return head.headers().firstValue(header).map(Long::valueOf).orElse(null);
+  private static @Nullable Long number(Response head, String header) {
+    String text = head.header(header);
+    return text.isEmpty() ? null : Long.valueOf(text);
   }
 }

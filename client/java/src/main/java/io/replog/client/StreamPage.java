@@ -25,20 +25,20 @@ public record StreamPage(
 
   /** Returns whether a stream of this type has JSON values rather than bytes. */
   public static boolean isJson(String contentType) {
-    return JSON.matcher(contentType).matches();
+    return contentType.equals("application/json") || JSON.matcher(contentType).matches();
   }
 
   /** Returns the charset that a type names. That of JSON, and an unknown one, is UTF-8. */
   public static Charset charsetOf(String contentType) {
-    Matcher named = CHARSET.matcher(contentType);
-    if (isJson(contentType) || !named.find()) {
+    Matcher named = isJson(contentType) ? null : CHARSET.matcher(contentType);
+    if (named == null || !named.find()) {
       return UTF_8;
     }
     return Charset.forName(named.group(1).replaceFirst("(?i)^latin-", "latin"), UTF_8);
   }
 
   public boolean isEmpty() {
-    return data.length == 0 || (isJson(contentType) && data.length == 2);
+    return data.length == 0 || (data.length == 2 && isJson(contentType));
   }
 
   /** Decodes the data with the charset of the stream. */

@@ -1,19 +1,10 @@
 package io.replog.client;
 
-import io.replog.tls.StrictSslContext;
 import java.io.IOException;
 import java.io.InputStream;
-import java.net.ConnectException;
-import java.net.InetSocketAddress;
-import java.net.Proxy;
-import java.net.ProxySelector;
+import java.io.InterruptedIOException;
+import java.net.SocketTimeoutException;
 import java.net.URI;
-import java.net.http.HttpClient;
-import java.net.http.HttpConnectTimeoutException;
-import java.net.http.HttpRequest;
-import java.net.http.HttpResponse;
-import java.net.http.HttpTimeoutException;
-import java.nio.channels.UnresolvedAddressException;
 import java.nio.charset.StandardCharsets;
 import java.security.cert.CertificateExpiredException;
 import java.time.DateTimeException;
@@ -23,16 +14,13 @@ import java.time.format.DateTimeFormatter;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.TimeUnit;
 import java.util.function.BiFunction;
 import javax.net.ssl.SSLHandshakeException;
-import javax.net.ssl.SSLParameters;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends HTTP requests to one node. It uses the JDK's HTTP client because every command has to start
- * it: this takes a fifth of the CPU time that the server's HTTP client needs.
+ * Sends HTTP requests to one node, and converts its failures and error responses. Every request of
+ * the client passes {@link #send}. Thread-safe.
  */
 final class Transport implements AutoCloseable {
   static final String READINESS = "/health/readiness";
@@ -64,17 +52,17 @@ final class Transport implements AutoCloseable {
   static final class NotSent extends Exception {}
 
   private final URI url;
-  private final String base;
+  private final String basePath;
+
+  /** The end of the request line, and the headers that never change. */
+  private final String afterTarget;
+
   private final Duration connectTimeout;
   private final Duration bodyTimeout;
   private final CurrentCredentials credentials;
   private final Membership membership;
-  private final HttpClient http;
+  private final Connections connections;
   private final SharedWrites writes;
-  private volatile boolean isClosed;
-
-  /** The JDK's client uses the selector that was the default when it was built. */
-  private final @Nullable ProxySelector proxies = ProxySelector.getDefault();
 
   Transport(URI url, Limits limits, Credentials credentials) {
     this(url, limits, new CurrentCredentials(() -> credentials), new Membership());
@@ -83,17 +71,14 @@ final class Transport implements AutoCloseable {
   Transport(URI url, Limits limits, CurrentCredentials credentials, Membership membership) {
     this.membership = membership;
     this.url = url;
-    this.base = url.toString().replaceFirst("/+$", "");
+    this.basePath =
+        Objects.toString(URI.create(url.toASCIIString()).getRawPath(), "").replaceFirst("/+$", "");
+    this.connections = new Connections(url);
+    this.afterTarget =
+        " HTTP/1.1\r\nHost: " + connections.authority() + "\r\nUser-Agent: replog-java\r\n";
     this.connectTimeout = limits.connect();
     this.bodyTimeout = limits.answer();
     this.credentials = credentials;
-    HttpClient.Builder builder =
-        HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).connectTimeout(connectTimeout);
-    if (!ReplogClient.isHttps(url)) {
-      builder.sslParameters(new SSLParameters()); // or the JDK would set up TLS to get its defaults
-    }
-    this.http =
-        builder.sslContext(StrictSslContext.following(() -> credentials.get().tls())).build();
     this.writes = new SharedWrites(this, limits.shareRequests());
   }
 
@@ -105,17 +90,6 @@ final class Transport implements AutoCloseable {
     return writes;
   }
 
-  URI resolve(String pathAndQuery) {
-    return URI.create(base + pathAndQuery);
-  }
-
-  HttpRequest.Builder request(String pathAndQuery, String accept) {
-    var request = HttpRequest.newBuilder(resolve(pathAndQuery)).header("Accept", accept);
-    // the question about readiness means this node, whatever its cluster
-    String cluster = pathAndQuery.equals(READINESS) ? null : membership.nameFor(url);
-    return cluster == null ? request : request.header(Membership.HEADER, cluster);
-  }
-
   /**
    * Sends a request and waits for the head of the response. The caller must close the body. After a
    * 401 or a failed handshake, no node has executed the request, so it is sent once more if the
@@ -123,13 +97,13 @@ final class Transport implements AutoCloseable {
    *
    * @param timeout the timeout for the head, beside the time for the upload; null: no timeout
    */
-  HttpResponse<InputStream> send(HttpRequest.Builder request, @Nullable Duration timeout)
+  Response send(Request request, @Nullable Duration timeout)
       throws UnreachableException, LostAnswerException {
-    if (isClosed) {
+    if (connections.isClosed()) {
       throw closedFailure();
     }
     Credentials used = credentials.get();
-    HttpResponse<InputStream> response;
+    Response response;
     try {
       response = sendOnce(request, used, timeout);
     } catch (LostAnswerException e) {
@@ -139,7 +113,7 @@ final class Transport implements AutoCloseable {
       used = credentials.get();
       response = sendOnce(request, used, timeout);
     }
-    return response.statusCode() == 401 && renewToken(used, response)
+    return response.status() == 401 && renewToken(used, response)
         ? sendOnce(request, credentials.get(), timeout)
         : response;
   }
@@ -157,17 +131,16 @@ final class Transport implements AutoCloseable {
   }
 
   /** Returns whether there is another token. If it returns false, the refusal stays open. */
-  private boolean renewToken(Credentials used, HttpResponse<InputStream> refusal)
-      throws UnreachableException {
+  private boolean renewToken(Credentials used, Response refusal) throws UnreachableException {
     try {
       if (Objects.equals(credentials.renew(used).token(), used.token())) {
         return false;
       }
     } catch (RuntimeException e) {
-      close(refusal);
+      refusal.close();
       throw new UnreachableException(url, "it refuses the token (HTTP 401)" + notRenewed(e), e);
     }
-    close(refusal);
+    refusal.close();
     return true;
   }
 
@@ -175,76 +148,111 @@ final class Transport implements AutoCloseable {
     return "; cannot renew the credentials: " + (e.getMessage() == null ? e : e.getMessage());
   }
 
-  private HttpResponse<InputStream> sendOnce(
-      HttpRequest.Builder plain, Credentials used, @Nullable Duration timeout)
+  private Response sendOnce(Request request, Credentials used, @Nullable Duration timeout)
       throws UnreachableException, LostAnswerException {
-    HttpRequest.Builder request =
-        used.token() == null
-            ? plain
-            : plain.copy().header("Authorization", "Bearer " + used.token());
-    try (var call = new HttpCall(http, request.build())) {
-      var head = timeout == null ? call.awaitHead() : awaitHead(call, timeout);
-      head.headers().firstValue(Membership.HEADER).ifPresent(name -> membership.onNamed(url, name));
-      return head;
-    } catch (HttpConnectTimeoutException e) {
-      throw new UnreachableException(
-          url, "no connection within " + connectTimeout.toSeconds() + " s" + atProxy(), e);
-    } catch (ConnectException e) {
-      throw new UnreachableException(url, reason(e) + atProxy(), e);
-    } catch (HttpTimeoutException e) {
-      throw new LostAnswerException(url, "no response before the timeout", e);
+    String rest = headOf(request, used);
+    try {
+      if (Thread.currentThread().isInterrupted()) { // an interrupted caller sends nothing
+        throw TimedSocket.interrupted();
+      }
+      Connection idle = connections.takeIdle();
+      if (idle != null) {
+        try {
+          return exchange(idle, request, rest, timeout);
+        } catch (IOException e) {
+          if (!request.isSafe()
+              || !idle.mayHaveBeenStale()
+              || e instanceof InterruptedIOException) {
+            throw e;
+          }
+        }
+      }
+      Duration limit =
+          timeout != null && timeout.compareTo(connectTimeout) < 0 ? timeout : connectTimeout;
+      return exchange(connections.open(used.tls(), limit), request, rest, timeout);
     } catch (IOException e) {
       throw lostAnswer(e);
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      throw new LostAnswerException(url, "interrupted", e);
     }
+  }
+
+  /** Returns the head of a request from its path on. */
+  private String headOf(Request request, Credentials used) {
+    var head = new StringBuilder(512).append(basePath).append(request.target());
+    head.append(afterTarget).append(request.headers());
+    // the question about readiness means this node, whatever its cluster
+    String cluster = request.target().equals(READINESS) ? null : membership.nameFor(url);
+    if (cluster != null) {
+      Request.appendHeader(head, Membership.HEADER, cluster);
+    }
+    if (used.token() != null) {
+      head.append("Authorization: Bearer ").append(used.token()).append("\r\n");
+    }
+    if (!request.isSafe()) {
+      head.append("Content-Length: ").append(request.length()).append("\r\n");
+    }
+    return head.append("\r\n").toString();
+  }
+
+  private Response exchange(
+      Connection connection, Request request, String rest, @Nullable Duration timeout)
+      throws IOException {
+    String head = request.method() + " " + connection.targetPrefix() + rest;
+    Response response = null;
+    try {
+      response =
+          timeout == null || request.length() <= LONG_UPLOAD_BYTES
+              ? connection.exchange(head, request, timeout)
+              : upload(connection, head, request, timeout);
+    } finally {
+      if (response == null) {
+        connection.close();
+      }
+    }
+    String cluster = response.header(Membership.HEADER);
+    if (!cluster.isEmpty()) {
+      membership.onNamed(url, cluster);
+    }
+    return response.limitingSilence(bodyTimeout);
   }
 
   /**
    * Gives a long upload more time if its node answers another request shortly before the timeout.
    * The buffers of the system hide the progress of the upload itself.
    */
-  private HttpResponse<InputStream> awaitHead(HttpCall call, Duration timeout)
-      throws IOException, InterruptedException {
-    if (call.uploadBytes() <= LONG_UPLOAD_BYTES) {
-      return call.awaitHead(timeout);
+  private Response upload(Connection connection, String head, Request request, Duration timeout)
+      throws IOException {
+    Thread probe =
+        Thread.startVirtualThread(
+            () -> {
+              try {
+                Thread.sleep(timeout.minus(bodyTimeout));
+                sendOnce(
+                        new Request("GET", "/health/liveness", "*/*"),
+                        credentials.get(),
+                        bodyTimeout)
+                    .close();
+              } catch (InterruptedException answered) {
+                // the upload has ended
+              } catch (ClientException noAnswer) {
+                connection.abortWaitFor(request, new SocketTimeoutException("the node is silent"));
+              }
+            });
+    try {
+      return connection.exchange(head, request, timeout.plus(MAX_UPLOAD));
+    } finally {
+      probe.interrupt();
     }
-    long beganNanos = System.nanoTime();
-    if (!call.endsWithin(timeout.minus(bodyTimeout))
-        && isSilent()
-        && !call.endsWithin(Duration.ZERO)) {
-      throw new HttpTimeoutException("the node is silent");
-    }
-    return call.awaitHead(timeout.plus(MAX_UPLOAD).minusNanos(System.nanoTime() - beganNanos));
-  }
-
-  private boolean isSilent() throws InterruptedException {
-    try (var probe = new HttpCall(http, request("/health/liveness", "*/*").build())) {
-      close(probe.awaitHead(bodyTimeout));
-      return false;
-    } catch (IOException noAnswer) {
-      return true;
-    }
-  }
-
-  /** Names the proxy, if the client connects to one instead of the node. */
-  private String atProxy() {
-    Proxy proxy = proxies == null ? Proxy.NO_PROXY : proxies.select(url).getFirst();
-    return proxy.type() == Proxy.Type.HTTP && proxy.address() instanceof InetSocketAddress address
-        ? " at the proxy " + address.getHostString() + ":" + address.getPort()
-        : "";
   }
 
   /** Sends a {@code GET}, and fails unless its status is 200. The caller must close the body. */
-  HttpResponse<InputStream> get(String pathAndQuery, String accept) throws ClientException {
-    return expect(200, request(pathAndQuery, accept));
+  Response get(String pathAndQuery, String accept) throws ClientException {
+    return expect(200, new Request("GET", pathAndQuery, accept));
   }
 
   /** Gets a JSON object, and {@linkplain #parse parses} it. */
   <T> T get(String pathAndQuery, BiFunction<Json, String, @Nullable T> reader)
       throws ClientException {
-    HttpResponse<InputStream> response = get(pathAndQuery, "application/json");
+    Response response = get(pathAndQuery, "application/json");
     return parse(response, body(response), reader);
   }
 
@@ -254,9 +262,8 @@ final class Transport implements AutoCloseable {
    * @param timeout null for {@link Limits#answer}
    */
   Json json(String path, @Nullable Duration timeout) throws ClientException {
-    HttpResponse<InputStream> response =
-        send(request(path, "application/json"), timeout == null ? bodyTimeout : timeout);
-    if (response.statusCode() != 200) {
+    Response response = send(Request.of("GET", path), timeout == null ? bodyTimeout : timeout);
+    if (response.status() != 200) {
       throw errorFrom(response);
     }
     String body = new String(bytes(response, 2 * MAX_BODY), StandardCharsets.UTF_8);
@@ -264,9 +271,9 @@ final class Transport implements AutoCloseable {
   }
 
   /** Sends a request that a node answers at once, and fails unless it gets this status. */
-  HttpResponse<InputStream> expect(int status, HttpRequest.Builder request) throws ClientException {
-    HttpResponse<InputStream> response = send(request, bodyTimeout);
-    if (response.statusCode() != status) {
+  Response expect(int status, Request request) throws ClientException {
+    Response response = send(request, bodyTimeout);
+    if (response.status() != status) {
       throw errorFrom(response);
     }
     return response;
@@ -277,70 +284,49 @@ final class Transport implements AutoCloseable {
    *
    * @throws BadAnswerException if it is longer than 4 MiB
    */
-  String body(HttpResponse<InputStream> response) throws LostAnswerException, BadAnswerException {
+  String body(Response response) throws LostAnswerException, BadAnswerException {
     return new String(bytes(response, MAX_BODY), StandardCharsets.UTF_8);
   }
 
   /** Reads the complete body. Fails if it is longer than the limit. */
-  byte[] bytes(HttpResponse<InputStream> response, int maxBytes)
-      throws LostAnswerException, BadAnswerException {
-    byte[] bytes = read(response, maxBytes + 1);
-    if (bytes.length > maxBytes) {
+  byte[] bytes(Response response, int maxBytes) throws LostAnswerException, BadAnswerException {
+    String encoding = response.header("Content-Encoding");
+    if (response.length() != 0 && !encoding.isEmpty() && !encoding.equalsIgnoreCase("identity")) {
+      response.close();
+      throw badAnswer(response, "the response has an encoding that the client has not asked for");
+    }
+    byte[] bytes = read(response, response.length() > maxBytes ? 0 : maxBytes + 1);
+    if (Math.max(bytes.length, response.length()) > maxBytes) {
       throw badAnswer(response, "the response is longer than " + (maxBytes >> 20) + " MiB");
     }
     return bytes;
   }
 
   /** Reads the beginning of a body and closes the body. */
-  private byte[] read(HttpResponse<InputStream> response, int maxBytes) throws LostAnswerException {
-    try (InputStream body = new SilenceLimit(response.body(), bodyTimeout.toMillis())) {
-      return body.readNBytes(maxBytes);
+  private byte[] read(Response response, int maxBytes) throws LostAnswerException {
+    long length = response.length();
+    try (response) {
+      return response.readNBytes(length < 0 ? maxBytes : (int) Math.min(length, maxBytes));
     } catch (IOException e) {
       throw lostAnswer(e);
     }
-  }
-
-  /** Runs a short task after a time, unless the caller completes the result before. */
-  static CompletableFuture<Boolean> after(long millis, Runnable task) {
-    var timer = new CompletableFuture<Boolean>().orTimeout(millis, TimeUnit.MILLISECONDS);
-    var _ =
-        timer.exceptionally(
-            timeout -> {
-              task.run();
-              return false;
-            });
-    return timer;
   }
 
   /**
    * Returns a body of any length. A read fails if the node stays silent for three times {@link
    * Limits#answer}, because TCP does not report a paused process or a host that has lost power.
    */
-  InputStream stream(HttpResponse<InputStream> response) {
-    boolean isLive =
-        response.headers().firstValue("Content-Type").orElse("").startsWith("text/event-stream");
+  InputStream stream(Response response) {
+    boolean isLive = response.header("Content-Type").startsWith("text/event-stream");
     long millis = 3 * Math.max(bodyTimeout.toMillis(), isLive ? HEARTBEAT_MILLIS : 0);
-    return new SilenceLimit(response.body(), millis);
-  }
-
-  /** Closes the body of a response, which ends a read of another thread. */
-  static void close(HttpResponse<InputStream> response) {
-    close(response.body());
-  }
-
-  static void close(InputStream body) {
-    try {
-      body.close();
-    } catch (IOException e) {
-      // nobody reads the response any more
-    }
+    return response.limitingSilence(Duration.ofMillis(millis));
   }
 
   /** Converts an error response to an exception. */
-  ClientException errorFrom(HttpResponse<InputStream> response) throws LostAnswerException {
+  ClientException errorFrom(Response response) throws LostAnswerException {
     ClientException error = errorInBody(response);
-    error.setRetryAfter(
-        response.headers().firstValue("Retry-After").map(Transport::pauseOf).orElse(null));
+    String pause = response.header("Retry-After");
+    error.setRetryAfter(pause.isEmpty() ? null : pauseOf(pause));
     return error;
   }
 
@@ -361,11 +347,10 @@ final class Transport implements AutoCloseable {
     }
   }
 
-  private ClientException errorInBody(HttpResponse<InputStream> response)
-      throws LostAnswerException {
+  private ClientException errorInBody(Response response) throws LostAnswerException {
     String text = new String(read(response, MAX_PROBLEM), StandardCharsets.UTF_8);
-    String type = response.headers().firstValue("Content-Type").orElse("");
-    int status = response.statusCode();
+    String type = response.header("Content-Type");
+    int status = response.status();
     String why = type.isEmpty() ? "the response is empty" : "the response has the type " + type;
     if (type.startsWith("application/problem+json") && status >= 300) {
       try {
@@ -400,7 +385,7 @@ final class Transport implements AutoCloseable {
    * @param reader returns null if the object is not the expected document
    * @throws BadAnswerException if the text is not JSON or not the expected document
    */
-  <T> T parse(HttpResponse<?> response, String text, BiFunction<Json, String, @Nullable T> reader)
+  <T> T parse(Response response, String text, BiFunction<Json, String, @Nullable T> reader)
       throws BadAnswerException {
     try {
       T value = reader.apply(Json.read(text), text);
@@ -413,14 +398,16 @@ final class Transport implements AutoCloseable {
     throw badAnswer(response, "the response is not the expected JSON");
   }
 
-  BadAnswerException badAnswer(HttpResponse<?> response, String why) {
-    return new BadAnswerException(url, response.statusCode(), why);
+  BadAnswerException badAnswer(Response response, String why) {
+    return new BadAnswerException(url, response.status(), why);
   }
 
   LostAnswerException lostAnswer(IOException e) {
     String why = e.getMessage();
-    if (e instanceof HttpTimeoutException && why != null) {
+    if (e instanceof SocketTimeoutException && why != null) {
       return new LostAnswerException(url, why, e);
+    } else if (e instanceof InterruptedIOException) {
+      return new LostAnswerException(url, "interrupted", new InterruptedException());
     }
     for (Throwable cause = e; cause != null; cause = cause.getCause()) {
       if (cause instanceof CertificateExpiredException) {
@@ -432,23 +419,12 @@ final class Transport implements AutoCloseable {
         url, "the connection was closed" + (why == null ? "" : " (" + why + ")"), e);
   }
 
-  private static String reason(ConnectException e) {
-    for (Throwable cause = e; cause != null; cause = cause.getCause()) {
-      if (cause instanceof UnresolvedAddressException) {
-        return "no such host";
-      }
-    }
-    String message = e.getMessage();
-    return message == null ? "connection refused" : message.toLowerCase(java.util.Locale.ROOT);
-  }
-
   static LostAnswerException closedFailure() {
     return new LostAnswerException("the client is closed, so nothing was sent", new NotSent());
   }
 
   @Override
   public void close() {
-    isClosed = true;
-    http.shutdownNow();
+    connections.close();
   }
 }

@@ -40,7 +40,7 @@ final class WriteCall {
   }
 
   /** Repeats a write that has a key, or needs no producer. */
-  <T> T send(Retries.Request<T> attempt) throws ClientException {
+  <T> T send(Retries.Attempt<T> attempt) throws ClientException {
     return call.send(node -> retries.watch(node, false).ofStream(stream.path()).send(attempt));
   }
 
@@ -51,7 +51,7 @@ final class WriteCall {
    * @param isDuplicate returns whether a result says that the stream has had the numbers
    */
   <T> T sendNumbered(
-      Retries.Request<T> attempt,
+      Retries.Attempt<T> attempt,
       Function<ProblemException, @Nullable Problem> refusal,
       Predicate<T> isDuplicate)
       throws ClientException {

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * JDK (25.0.3) checks no signature of a key exchange that arrives before the server's certificate,
  * so anybody on the network can pose as any server (docs/internals/adr/0019).
  *
- * <p>The JDK's {@code HttpClient} and Netty use engines. The sockets of this context lack the
- * check. Thread-safe.
+ * <p>replog's client, the JDK's {@code HttpClient} and Netty use engines. The sockets of this
+ * context lack the check. Thread-safe.
  */
 public final class StrictSslContext extends SSLContext {
   private StrictSslContext(Supplier<SSLContext> inner, @Nullable CertificateFilter filter) {

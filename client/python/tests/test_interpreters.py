@@ -1,4 +1,4 @@
-"""The package works with lazy imports, and in a subinterpreter."""
+"""The package works with lazy imports."""
 
 import subprocess
 import sys
@@ -34,10 +34,3 @@ class Programs(Test):
 
     def test_all_imports_are_lazy_and_stay_so(self):
         self.assert_stores_all(CALLS + "import sys\nassert sys.get_lazy_imports() == 'all'", "-X", "lazy_imports=all")
-
-    def test_a_pool_of_interpreters(self):
-        source = f"""
-from concurrent.futures import InterpreterPoolExecutor
-with InterpreterPoolExecutor(1) as pool:
-    pool.submit(exec, {CALLS!r}, dict(name=name)).result()"""
-        self.assert_stores_all(source)

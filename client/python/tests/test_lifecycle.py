@@ -3,12 +3,12 @@
 import asyncio
 from unittest import mock
 
-import httpx
 from support import TOKEN, URL, WAIT, Test, ask_node, background
 
 import replog
-from replog._cluster import Request
 from replog._connection import Connection, NoResponse
+from replog._request import Request
+from replog._response import Response
 
 
 class Blocking(Test):
@@ -30,7 +30,7 @@ class Blocking(Test):
 
     def test_a_client_that_was_served_waits_for_a_restart_also_with_another_stream(self):
         (client := self.client()).create(self.name)
-        stored = httpx.Response(200, headers={"Stream-Next-Offset": "1"})
+        (stored := Response(False, 0)).feed(b"HTTP/1.1 200 OK\r\nStream-Next-Offset: 1\r\n\r\n")
         answers = [*(NoResponse("refused", was_sent=False) for _ in range(3)), stored]
         with mock.patch.object(Connection, "exchange", side_effect=answers):
             self.assertEqual(client.append("another", 1), "1")

@@ -210,7 +210,7 @@ class Blocking(Test):
             subprocess.run(["openssl", *command], check=True, capture_output=True)
         (context := ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)).load_cert_chain(certificate, key)
         proxy = self.relay(lambda one: connect(one) if one.method == "CONNECT" else one.forward(), Secure)
-        # httpx would trust only the file, but OpenSSL also has the system's directory
+        # for a node, only the file counts; for a proxy, also the system's directory
         variables = {"ALL_PROXY": proxy.url.replace("http", "https"), "SSL_CERT_FILE": CA_FILE}
         variables["SSL_CERT_DIR"] = str(system)
         with mock.patch("replog._proxies._is_loopback", return_value=False), mock.patch.dict(os.environ, variables):

@@ -2,7 +2,6 @@
 
 import asyncio
 import json
-import logging
 import os
 import signal
 import threading
@@ -195,16 +194,6 @@ class Blocking(Test):
         self.last_client.close()
         self.assertEqual({type(future.exception(WAIT)) for future in futures}, {replog.OutcomeUnknownError})
         relay.left.get(timeout=WAIT)
-
-    def test_a_logging_handler_may_wait_for_a_shared_request(self):
-        handler, logger = logging.Handler(), logging.getLogger("httpx")
-        handler.emit = lambda _: None
-        logger.addHandler(handler)
-        self.addCleanup(logger.removeHandler, handler)
-        self.addCleanup(logger.setLevel, logger.level)
-        logger.setLevel(logging.INFO)
-        with handler.lock:
-            self.assert_stored_once(self.together(Exchange.forward, *self.appends())[1])
 
 
 class Asyncio(Blocking):

@@ -15,7 +15,7 @@ from urllib.parse import parse_qs, urlsplit
 from support import TOKEN, URL, Reply, Test, first_then_node
 
 import replog
-from replog._cluster import Request
+from replog._request import Request
 
 SIZE = 2_000_000
 

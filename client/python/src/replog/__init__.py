@@ -2,8 +2,8 @@
 
 import sys as _sys
 
-# The package and its libraries load at once, also under `-X lazy_imports=all`. httpcore fails if its own imports are
-# lazy, and a forked child would wait for ever for an import that another thread has begun in a call.
+# The package and its libraries load at once, also under `-X lazy_imports=all`, because a forked child would wait for
+# ever for an import that another thread has begun in a call.
 _mode = _sys.get_lazy_imports()
 _sys.set_lazy_imports("normal")
 try:

@@ -11,11 +11,12 @@ from collections.abc import Callable
 from . import _streams
 from ._buffers import Buffer
 from ._callers import may_wait_for_senders
-from ._cluster import Cluster, TimeLimit, limit_after_cancellation, until
+from ._cluster import Cluster, limit_after_cancellation, until
 from ._continuity import Batch
 from ._errors import ReplogError, named
 from ._json import Encoder, value_encoder
 from ._pages import JSON, path_of
+from ._request import TimeLimit
 from ._runtime import finish
 from ._threads import start_thread
 from ._writes import Content

@@ -10,7 +10,7 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 
 from ._callers import is_in_sender
-from ._cluster import Cluster, TimeLimit
+from ._cluster import Cluster
 from ._errors import (
     ClientClosedError,
     OutcomeUnknownError,
@@ -23,6 +23,7 @@ from ._errors import (
 )
 from ._exit import flush_also_in_a_child
 from ._outages import log
+from ._request import TimeLimit
 from ._runtime import Alarm, Blocking, finish
 
 _BATCH_BYTES = 1_000_000  # below 1 MiB, the default limit of common proxies

@@ -1,7 +1,6 @@
 """Tells whether the calling code may wait for a producer, or for a shared request."""
 
 import inspect
-import logging
 import threading
 import traceback
 from contextvars import ContextVar
@@ -10,11 +9,6 @@ from types import FrameType
 
 is_in_sender = ContextVar("is_in_sender", default=False)
 """Is true in the sender of a producer or a shared request, and in the token function and the handlers that it calls."""
-
-# A logging handler may send to a producer. Each request of that producer would then cause a record, and so the next
-# request. The sender would also wait for the handler's lock, while the handler waits for the sender.
-for _logger in "httpx", "httpcore.connection", "httpcore.http11", "httpcore.proxy", "httpcore.socks":
-    logging.getLogger(_logger).addFilter(lambda _: not is_in_sender.get())
 
 
 def may_wait_for_senders() -> bool:

@@ -12,14 +12,12 @@ from contextlib import AbstractContextManager, nullcontext, suppress
 from functools import cached_property, partial, wraps
 from typing import Any, ClassVar, Concatenate, cast
 
-import httpx
-
 from . import _info, _lifetimes, _messages, _pools, _streams
 from ._batches import WAIT_AFTER_INTERRUPTION, AsyncProducer, Producer
 from ._callers import may_wait_for_senders
 from ._cluster import Cluster, Token
 from ._commits import Writes, commit
-from ._credentials import read_authority, read_token
+from ._credentials import default_authorities, read_authority, read_token
 from ._errors import ReplogError
 from ._follow import AsyncFollower, Follower, Streams
 from ._history import HistoryPage, Read
@@ -32,6 +30,7 @@ from ._runtime import Asyncio, Blocking, Runtime, finish, iterate
 from ._streams import Create
 from ._ticker import TICK
 from ._transport import Transport
+from ._urls import Url, parse_url
 from ._watch import AsyncWatcher, Watcher
 from ._work import Options, Worker, is_in_handler
 
@@ -70,7 +69,7 @@ class _Client(_Calls):
         encoder: converts a value that JSON lacks, such as a datetime, a Decimal or a UUID. It is a function like
             `default` of json.dumps, for example `str`, or a subclass of JSONEncoder.
         share_requests: concurrent appends, and the finishes of workers, share requests to /v1/writes. Turn it off
-            if a mock or a tracer must see a request for each call.
+            if a proxy must see a request for each call.
 
         Each call takes a `deadline`: the seconds that it may take in all. Without one, a call can last longer than its
         patience, because the client checks the patience only between two attempts. An attempt fails after 50 s of
@@ -79,13 +78,13 @@ class _Client(_Calls):
         nodes = _parse((os.environ.get("REPLOG_URL") or "localhost:8080") if urls is None else urls)
         token = _token_of_environment() if token is None else token
         ca_file = ca_file or os.environ.get("REPLOG_TLS_CA_FILE")
-        if token and ca_file and any(node.startswith("http:") for node in nodes):
+        if token and ca_file and any(node.scheme == "http" for node in nodes):
             raise ValueError("an http URL would reveal the token although an authority is set; use https")
         authority = read_authority(ca_file) if ca_file else None
         # the process may change its directory before it reads the file again
-        read_trust = partial(read_authority, os.path.abspath(ca_file)) if ca_file else httpx.create_ssl_context
+        read_trust = partial(read_authority, os.path.abspath(ca_file)) if ca_file else default_authorities
         transport = Transport(self._new_runtime(), nodes, authority, read_trust)
-        super().__init__(Cluster(transport, nodes, token, patience, share_requests))
+        super().__init__(Cluster(transport, list(map(str, nodes)), token, patience, share_requests))
         if isinstance(encoder, type) and issubclass(encoder, json.JSONEncoder):
             encoder = encoder().default
         self._encoder = cast(Encoder | None, encoder)
@@ -551,17 +550,14 @@ def _unless_raising(exit_arguments: tuple[object, ...]) -> AbstractContextManage
     return suppress(ReplogError) if any(one is not None for one in exit_arguments) else nullcontext()
 
 
-def _parse(urls: str | Iterable[str]) -> list[str]:
+def _parse(urls: str | Iterable[str]) -> list[Url]:
     texts = urls.replace(",", " ").split() if isinstance(urls, str) else list(urls)
     # a path, a mistyped scheme or the key of a dict would become a host, which would get the token
     is_mistaken = isinstance(urls, Mapping) or any(re.match(r"[./]|https?(:(?!//|\d)|/)", text) for text in texts)
-    nodes = [] if is_mistaken else [httpx.URL(text if "://" in text else f"http://{text}") for text in texts]
-    if not nodes or any(
-        url.scheme not in ("http", "https") or not url.host or url.userinfo or url.query or url.fragment
-        for url in nodes
-    ):
+    nodes = [url for text in texts if (url := parse_url(text)) and url.scheme in ("http", "https") and not url.login]
+    if is_mistaken or not nodes or len(nodes) < len(texts):
         raise ValueError("the client needs URLs such as https://host:8080, without a user or a query")
-    return [str(url).rstrip("/") for url in nodes]
+    return nodes
 
 
 def _token_of_environment() -> Token | None:

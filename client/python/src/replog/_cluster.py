@@ -3,13 +3,9 @@
 import asyncio
 import math
 import time
-from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Iterable, Mapping, Sequence
-from contextlib import asynccontextmanager
-from dataclasses import dataclass, field
+from collections.abc import Awaitable, Callable, Hashable, Iterable, Sequence
 from functools import partial
-from typing import Any, cast
-
-import httpx
+from typing import cast
 
 from ._connection import NoResponse
 from ._credentials import checked_token
@@ -29,6 +25,8 @@ from ._gates import Gate
 from ._membership import HEADER, Membership
 from ._outages import Outages
 from ._outcomes import Failure, refusal, unreadable
+from ._request import Request, Stopwatch, TimeLimit
+from ._response import Response, TooLong
 from ._runtime import Alarm, Interrupted
 from ._sharing import Pool, Seat
 from ._transport import Transport
@@ -45,66 +43,11 @@ _TIME_WITHOUT_SHARING = 60
 _LEAST_PATIENCE_IN_QUEUE = 1  # so that one lost response does not fail the calls behind it
 
 
-class Stopwatch:
-    """Also counts the sleep of the machine, during which the monotonic clock stands still."""
-
-    def __init__(self) -> None:
-        self._monotonic, self._wall = time.monotonic(), time.time()
-
-    def seconds(self) -> float:
-        return max(time.monotonic() - self._monotonic, time.time() - self._wall)
-
-
-@dataclass
-class TimeLimit:
-    """The time for the requests of a producer's sender, which has no end until the program ends.
-
-    When its main task has returned, asyncio.run cancels the other tasks, and waits for them. So a sender survives its
-    first cancellation, and goes on for the time of an exit.
-    """
-
-    until: float = math.inf
-
-
 def limit_after_cancellation() -> float:
     """Lets the present task go on after its cancellation, and returns the end of its time."""
     if task := asyncio.current_task():
         task.uncancel()
     return time.monotonic() + EXIT_SECONDS
-
-
-@dataclass(slots=True)
-class Request:
-    """A request, and the rules for repeating it."""
-
-    method: str
-    path: str
-    query: Mapping[str, str | int | None] = field(default_factory=dict)
-    headers: Mapping[str, str | None] = field(default_factory=dict)
-    body: bytes | None = None
-    stream: str | None = None  # for the errors
-    write: bytes | None = None  # the same for a shared request; its `parse` gets only a status and the offset's header
-    is_write: bool = False
-    is_repeatable: bool = True  # also after an attempt that may have succeeded
-    is_in_doubt: bool = False  # an attempt of the call may have succeeded
-    doubt: Stopwatch | None = None  # since the first such attempt began; a node remembers it only for a while
-    body_after: Callable[[Request, ReplogError], bytes] | None = None  # returns the body of the next attempt
-    restate: Callable[[Request], None] | None = None  # updates the request just before each attempt in doubt
-    wants_events: bool = False  # an event stream arrives unread, as an EventStream that the caller must close
-    max_bytes: float = math.inf  # a longer response raises TooLong
-    timeout: float = 50  # longer than a node waits for a majority or its archive
-    until: float = math.inf  # the deadline
-    patience: float | None = None  # in place of the client's
-    lane: str | None = "calls"  # each lane bounds its concurrent requests; polls and workers have none
-    is_endless: bool = False  # is repeated without a time limit, also after 500
-    waits_for_first_node: bool = False
-    takes_turns: bool = False  # other requests wait, so a 503 ends the call after a second
-    wraps_token_failure: bool = False  # in a TokenError
-    outlives_close: bool = False  # for a moment, to hand a job back
-    gives_up: Callable[[], bool] = lambda: False
-    failing_since: float = math.inf  # the call's first failure, or that of a call for which it has waited
-    gates: list[Gate] = field(default_factory=list)  # other calls wait there for this one
-    limit: TimeLimit | None = None  # of a producer's sender
 
 
 def until(deadline: float | None) -> float:
@@ -169,37 +112,11 @@ class Cluster:
         await self.runtime.call(partial(on_error, error))
         await self.transport.pause(min(pause_after(mishaps), end))
 
-    @asynccontextmanager
-    async def queue(self, request: Request, name: Hashable, width: int) -> AsyncIterator[None]:
-        """Waits until fewer than `width` earlier requests with this name run."""
-        gate, alarm = self.transport.gate(name, width), self.runtime.alarm()
-        try:
-            if gate.enter(alarm):
-                with self.transport.alarm(alarm=alarm):
-                    await self._wait_at(gate, alarm, request)
-            request.gates.append(gate)
-            try:
-                yield
-            finally:
-                request.gates.remove(gate)
-        finally:
-            gate.leave(alarm)
+    def queue(self, request: Request, names: Iterable[Hashable], width: int) -> _Queue:
+        """Its `async with` waits until, for each name, fewer than `width` earlier requests with that name run."""
+        return _Queue(self, request, names, width)
 
-    @asynccontextmanager
-    async def queue_at_all(self, request: Request, names: Iterable[Hashable]) -> AsyncIterator[None]:
-        """Like queue, with a width of 1. It enters all queues before it waits, so no two calls wait for each other."""
-        places = [(self.transport.gate(name, 1), self.runtime.alarm()) for name in set(names)]
-        try:
-            for gate, alarm in [(gate, alarm) for gate, alarm in places if gate.enter(alarm)]:
-                with self.transport.alarm(alarm=alarm):
-                    await self._wait_at(gate, alarm, request)
-            request.gates += [gate for gate, _ in places]
-            yield
-        finally:
-            for gate, alarm in places:
-                gate.leave(alarm)
-
-    async def _wait_at(self, gate: Gate, alarm: Alarm, request: Request) -> None:
+    async def wait_at(self, gate: Gate, alarm: Alarm, request: Request) -> None:
         arrival, patience = time.monotonic(), max(self.patience, _LEAST_PATIENCE_IN_QUEUE)
         while True:
             self._check_time(request)
@@ -211,13 +128,15 @@ class Cluster:
                 raise named(UnavailableError, "no node has served the calls ahead of this one", request.stream)
             await alarm.wait(min(request.until, min(since, now) + patience))
 
-    async def send[T](self, request: Request, parse: Callable[[httpx.Response], T]) -> T:
+    async def send[T](self, request: Request, parse: Callable[[Response], T]) -> T:
         """Returns the first response of 2xx, as `parse` reads it.
 
         If no node has sent the response, `parse` raises LookupError, TypeError or ValueError.
         """
         try:
-            return await self._repeat_within_limit(request, parse)
+            if request.limit:
+                return await self._repeat_within(request.limit, request, parse)
+            return await self._repeat(request, parse)
         except Exception as error:  # also that of the user's token function
             if isinstance(error, ReplogError) and not isinstance(error, LoggedOutError):  # that has the user's frames
                 clear_frames(error)
@@ -242,9 +161,7 @@ class Cluster:
                 pool.leave(seat)
         return [isinstance(seat.answer, Result) and seat.answer.status_code == 204 for seat in seats]
 
-    async def _repeat_within_limit[T](self, request: Request, parse: Callable[[httpx.Response], T]) -> T:
-        if not (limit := request.limit):
-            return await self._repeat(request, parse)
+    async def _repeat_within[T](self, limit: TimeLimit, request: Request, parse: Callable[[Response], T]) -> T:
         request.until = limit.until
         try:
             return await self._repeat(request, parse)
@@ -255,7 +172,7 @@ class Cluster:
         request.is_in_doubt |= request.is_write
         return await self._repeat(request, parse)
 
-    async def _repeat[T](self, request: Request, parse: Callable[[httpx.Response], T]) -> T:
+    async def _repeat[T](self, request: Request, parse: Callable[[Response], T]) -> T:
         patience = self.patience if request.patience is None else request.patience
         urls = self._urls
         ready = [0.0] * len(urls)  # when each node's Retry-After ends
@@ -342,7 +259,7 @@ class Cluster:
         return has_token and time.monotonic() >= self._shares_from[url]
 
     async def _attempt_in_pool[T](
-        self, url: str, request: Request, write: bytes, parse: Callable[[httpx.Response], T]
+        self, url: str, request: Request, write: bytes, parse: Callable[[Response], T]
     ) -> T | Failure:
         """Sends the attempt in a shared request if it has company, and otherwise alone."""
         pool = self._pool(url, request.lane, request.outlives_close)
@@ -363,7 +280,7 @@ class Cluster:
             if not is_from_node(answer.error.problem):  # the route may be the cause: a proxy may have no server for it
                 request.write = None
         else:
-            result = self._judge(url, request, cast("httpx.Response", answer), parse)
+            result = self._judge(url, request, cast(Response, answer), parse)
         _note_doubt(request, result, stopwatch)
         _note_at_gates(request, result)
         return result
@@ -395,17 +312,17 @@ class Cluster:
         return [None] * len(writes)
 
     async def _attempt_in_lane[T](
-        self, url: str, request: Request, parse: Callable[[httpx.Response], T]
+        self, url: str, request: Request, parse: Callable[[Response], T]
     ) -> T | Failure:
         """A call leaves its lane during a pause, so that one stream's trouble holds up no other."""
         if request.lane is None:
             return await self._attempt(url, request, parse)
-        async with self.queue(request, request.lane, _LANE_WIDTH):
+        async with self.queue(request, (request.lane,), _LANE_WIDTH):
             result = await self._attempt(url, request, parse)
             _note_at_gates(request, result)
             return result
 
-    async def _attempt[T](self, url: str, request: Request, parse: Callable[[httpx.Response], T]) -> T | Failure:
+    async def _attempt[T](self, url: str, request: Request, parse: Callable[[Response], T]) -> T | Failure:
         token = self._token or await self._new_token(request)
         if request.is_in_doubt and request.restate:
             request.restate(request)
@@ -423,15 +340,11 @@ class Cluster:
         return result
 
     async def _exchange[T](
-        self, url: str, request: Request, headers: Mapping[str, str], parse: Callable[[httpx.Response], T]
+        self, url: str, request: Request, headers: dict[str, str], parse: Callable[[Response], T]
     ) -> T | Failure:
-        query = {name: value for name, value in request.query.items() if value is not None}
-        limits = request.timeout, self._until(request), request.outlives_close
-        parts: dict[str, Any] = {"params": query or None, "headers": headers, "content": request.body}
-        parts |= {"wants_events": request.wants_events, "max_bytes": request.max_bytes}
         try:
-            response = await self.transport.exchange(url, request.method, request.path, *limits, **parts)
-        except ValueError, httpx.InvalidURL:  # the request's own fault
+            response = await self.transport.exchange(url, request, headers, self._until(request))
+        except TypeError, ValueError, TooLong:  # the request's own fault
             raise
         except BaseException as error:  # also a cancellation, which is how asyncio's timeouts end a call
             is_cut_short = not isinstance(error, NoResponse) or self.is_closed or time.monotonic() >= request.until
@@ -442,14 +355,14 @@ class Cluster:
             clear_frames(error)
             absence = named(UnavailableError, f"{self._silence(url)}: {error}", request.stream)
             return Failure(absence, error.was_sent, error.was_sent, is_untrusted=error.is_untrusted)
-        self._membership.note(url, response.headers.get(HEADER))
+        self._membership.note(url, response.headers.get("replog-cluster"))
         return self._judge(url, request, response, parse)
 
     def _silence(self, url: str) -> str:
         return f"no response from {self.transport.describe(url)}"
 
     def _judge[T](
-        self, url: str, request: Request, response: httpx.Response, parse: Callable[[httpx.Response], T]
+        self, url: str, request: Request, response: Response, parse: Callable[[Response], T]
     ) -> T | Failure:
         if not 200 <= response.status_code < 300:
             return refusal(self.transport.describe(url), response, request.stream, request.method == "HEAD")
@@ -477,12 +390,42 @@ class Cluster:
         return token
 
 
+class _Queue:
+    """Enters all its gates before it waits, so that no two calls wait for each other."""
+
+    __slots__ = "_cluster", "_entered", "_gates", "_names", "_request", "_width"
+
+    def __init__(self, cluster: Cluster, request: Request, names: Iterable[Hashable], width: int) -> None:
+        self._cluster, self._request, self._names, self._width = cluster, request, names, width
+        self._gates = cluster.transport.gates
+        self._entered: list[Gate] = []
+
+    async def __aenter__(self) -> None:
+        try:
+            for name in self._names:
+                self._gates.enter(self, name, self._width, self._entered)
+            for gate in self._entered:
+                if alarm := gate.calls[self]:
+                    with self._cluster.transport.alarm(alarm=alarm):
+                        await self._cluster.wait_at(gate, alarm, self._request)
+        except BaseException:
+            await self.__aexit__()
+            raise
+        self._request.gates += self._entered
+
+    async def __aexit__(self, *_: object) -> None:
+        for gate in self._entered:
+            self._gates.leave(self, gate)
+            if gate in self._request.gates:
+                self._request.gates.remove(gate)
+
+
 def pause_after(mishaps: int) -> float:
     """Returns when a follower or a worker tries again."""
     return time.monotonic() + min(0.1 * 2.0 ** min(mishaps - 1, 10), 5)
 
 
-def no_content(response: httpx.Response) -> None:
+def no_content(response: Response) -> None:
     if response.status_code != 204:
         raise ValueError("a node answers 204")
 

@@ -8,15 +8,15 @@ from dataclasses import KW_ONLY, dataclass
 from functools import partial
 from typing import Any, NamedTuple
 
-import httpx
-
-from ._cluster import Cluster, Request, until
+from ._cluster import Cluster, until
 from ._errors import OutcomeUnknownError, ReplogError
 from ._json import ToJson, to_json
 from ._once import Call, refuses_call, store_once
 from ._outcomes import refusal
 from ._pages import BEGINNING, JSON
 from ._producers import Key, Producer, producer_of_key
+from ._request import Request
+from ._response import Response
 from ._streams import (
     Create,
     await_producers,
@@ -111,7 +111,7 @@ class _Sender:
         self._call = None
         return await self.send(producer)
 
-    def _committed(self, response: httpx.Response) -> tuple[list[str], bool]:
+    def _committed(self, response: Response) -> tuple[list[str], bool]:
         wire = json.loads(response.content)
         results = zip(self._parts, wire["results"], strict=True)
         offsets = [dict(result).get("offset") or part.members.get("at", BEGINNING) for part, result in results]
@@ -139,7 +139,7 @@ async def commit(
     request = Request("POST", "/v1/writes", {}, {"Content-Type": JSON}, is_write=True, until=until(deadline))
     call = Call() if not guard and any("create" in part.members for part in parts) else None
     send = _Sender(cluster, request, parts, numbered, call).send
-    async with cluster.queue_at_all(request, map(writes_to, names)) if cluster.runtime.loop() else nullcontext():
+    async with cluster.queue(request, set(map(writes_to, names)), 1) if cluster.runtime.loop() else nullcontext():
         for name in names:
             await await_producers(cluster, name, request.until)
         try:

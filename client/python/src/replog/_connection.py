@@ -1,30 +1,27 @@
-"""One connection: a client of httpx, whose network is one Socket.
+"""One connection to a node, perhaps through a proxy. It writes a request, and reads its response."""
 
-Requests take the whole way through httpx, because mocks and tracers hook into it at different depths.
-"""
-
-import math
+import io
 import ssl
-from collections.abc import AsyncIterator, Callable, Iterator
-from contextlib import aclosing, closing, suppress
+import urllib.request
+import urllib.response
+from collections.abc import Callable
 from functools import lru_cache
+from http.client import HTTPMessage
 from http.cookiejar import CookieJar
-from typing import Any, Final
+from typing import Any, cast
+from urllib.parse import quote
 
-import httpcore
-import httpx
-import socksio
-
+from ._errors import describe
 from ._events import EVENTS_TYPE
-from ._proxies import Proxy, is_handshake, with_brackets
-from ._runtime import Runtime, finish
+from ._proxies import Proxy
+from ._request import Request
+from ._response import MAX_BYTES, Response, TooLong
+from ._runtime import Runtime
 from ._socket import Socket, Tls
+from ._urls import Url
 
 _CONNECT_TIMEOUT = 5
-_HEADERS = {"Accept-Encoding": "gzip", "User-Agent": "replog-python"}
-_LIMITS = httpx.Limits(max_connections=1, keepalive_expiry=None)
-_NOT_SENT = httpx.ConnectError, httpx.ConnectTimeout, httpx.ProxyError
-_parsed = lru_cache(maxsize=256)(httpx.URL)
+_HEADERS = {"Accept": "*/*", "Accept-Encoding": "gzip", "User-Agent": "replog-python"}
 
 
 class NoResponse(Exception):
@@ -34,64 +31,92 @@ class NoResponse(Exception):
         self.is_untrusted = is_untrusted  # the client has rejected the server's certificate
 
 
-class TooLong(ValueError):
-    """The response has more bytes than its request allows."""
+class Cookies:
+    """The cookies of a load balancer."""
+
+    def __init__(self) -> None:
+        self.jar: CookieJar | None = None  # until the first one, so that other clients pay nothing
+
+    def line_for(self, url: str) -> str:
+        cast(CookieJar, self.jar).add_cookie_header(request := urllib.request.Request(url))
+        return f"Cookie: {cookies}\r\n" if (cookies := request.get_header("Cookie")) else ""
+
+    def note(self, url: str, lines: list[str]) -> None:
+        headers = HTTPMessage()
+        for line in lines:
+            headers["Set-Cookie"] = line
+        if self.jar is None:
+            self.jar = CookieJar()
+        response = urllib.response.addinfourl(io.BytesIO(), headers, url)
+        self.jar.extract_cookies(cast(Any, response), urllib.request.Request(url))
 
 
 class Connection:
     """One call uses it at a time. Only its socket needs closing."""
 
     def __init__(
-        self, runtime: Runtime, url: str, trust: ssl.SSLContext, proxy: Proxy | None, cookies: CookieJar
+        self, runtime: Runtime, node: Url, trust: ssl.SSLContext | None, proxy: Proxy | None, cookies: Cookies
     ) -> None:
         self.socket = Socket(runtime)
-        self.url = url
+        self.top: Socket | Tls = self.socket
+        self.url = str(node)
         self.loop = runtime.loop()
         self.idle_since = 0.0
-        self._network = _Network(self.socket, httpx.URL(url).raw_host if proxy else b"")
-        route: dict[str, Any] = {"verify": trust, "limits": _LIMITS, "proxy": proxy and proxy.for_httpx}
-        transport: Any = httpx.AsyncHTTPTransport(**route) if self.loop else httpx.HTTPTransport(**route)
-        # httpx has no option for this
-        transport._pool._network_backend = self._network if self.loop else _BlockingNetwork(self._network)
-        self._http = (httpx.AsyncClient if self.loop else httpx.Client)(
-            transport=transport, headers=_HEADERS, cookies=cookies, timeout=None, trust_env=False
-        )
+        self._node, self._trust, self._proxy, self._cookies = node, trust, proxy, cookies
+        self._prefix, self._lines = node.path, f"Host: {node.netloc}\r\n"
+        if proxy and not proxy.tunnels_to(node):
+            self._prefix, self._lines = self.url, self._lines + proxy.login_line()
 
-    async def exchange(
-        self, method: str, path: str, timeout: float, until: float, wants_events: bool, max_bytes: float, **parts: Any
-    ) -> httpx.Response:
-        """Reads the whole response. Only an event stream that the caller wants stays unread, and so open."""
+    async def exchange(self, request: Request, headers: dict[str, str], until: float) -> Response:
+        """Reads the whole response, but only the head of an event stream that the caller wants. Raises NoResponse."""
+        message, was_sent = self._message(request, _HEADERS | headers), False
+        response = Response(request.method != "HEAD", request.max_bytes or MAX_BYTES)
         self.socket.begin_call(until)
-        self.socket.timeout = self._network.timeout = timeout
-        self._network.bytes_left = max_bytes
-        response = None
         try:
-            request = self._http.build_request(method, _parsed(self.url + path), **parts)
-            if isinstance(self._http, httpx.AsyncClient):
-                response = await self._http.send(request, stream=True)
-            else:
-                response = self._http.send(request, stream=True)
-            if wants_events and response.status_code == 200 and _has_events(response):
-                events, response = response, None
-                return events
-            await self._read(response)
-            return response
-        except httpx.LocalProtocolError as error:
-            raise ValueError(f"the request is not valid: {error}") from error
-        except (httpx.RequestError, socksio.SOCKSError) as error:
-            was_sent = not self._network.is_opening and not isinstance(error, _NOT_SENT)
-            raise NoResponse(repr(error), was_sent, self._network.is_untrusted) from error
+            if not self.socket.is_open():
+                await self._open()
+            self.socket.timeout, was_sent = request.timeout, True
+            try:
+                await self.top.write(message)
+            except ConnectionError:  # a node may refuse a request before it has read the body
+                pass
+            while not (response.is_whole or response.has_events):
+                response.feed(await self.top.read())
+                response.has_events = request.wants_events and _has_events(response)
+        except OSError as error:
+            if request.max_bytes and isinstance(error, TooLong):
+                raise
+            raise NoResponse(describe(error), was_sent, isinstance(error, ssl.SSLCertVerificationError)) from error
         finally:
-            if response is not None:  # with its stream it forms a cycle, which keeps both bodies in memory
-                response.stream = httpx.ByteStream(b"")
+            if not response.has_events:
+                response.end()
+        if response.cookies:
+            self._cookies.note(self.url + request.path, response.cookies)
+        return response
 
-    async def _read(self, response: httpx.Response) -> None:
-        if self.loop:
-            async with aclosing(response):
-                await response.aread()
+    async def _open(self) -> None:
+        self.socket.timeout = _CONNECT_TIMEOUT
+        if self._proxy:
+            self.top = await self._proxy.connect(self.socket, self._node)
         else:
-            with closing(response):
-                response.read()
+            await self.socket.connect(self._node.host, self._node.port)
+        if self._node.scheme == "https":
+            self.top = await Tls.over(self.top, cast(ssl.SSLContext, self._trust), self._node.host)
+
+    def _message(self, request: Request, headers: dict[str, str]) -> bytes:
+        """Returns the head with the body, so that they share a packet."""
+        values, body = "".join(headers.values()), request.body or b""
+        if not (values.isascii() and values.isprintable()):
+            name = next(name for name, value in headers.items() if not (value.isascii() and value.isprintable()))
+            raise ValueError(f"the request is not valid: its header {name} must be printable ASCII")
+        lines = [f"{name}: {value}\r\n" for name, value in headers.items()]
+        if request.method in ("POST", "PUT"):
+            lines.append(f"Content-Length: {len(body)}\r\n")
+        if self._cookies.jar is not None:
+            lines.append(self._cookies.line_for(self.url + request.path))
+        query = "&".join([_parameter(name, value) for name, value in request.query.items() if value is not None])
+        target = f"{self._prefix}{request.path}{'?' if query else ''}{query}"
+        return f"{request.method} {target} HTTP/1.1\r\n{self._lines}{''.join(lines)}\r\n".encode("latin-1") + body
 
     def __del__(self) -> None:
         self.socket.disown()
@@ -100,108 +125,29 @@ class Connection:
 class EventStream:
     """The open body of a response without an end. No other request uses its connection."""
 
-    KEY: Final = "replog.events"
-    """Its place in the response's extensions."""
-
-    def __init__(self, connection: Connection, response: httpx.Response, close: Callable[[], None]) -> None:
+    def __init__(self, connection: Connection, response: Response, discard: Callable[[Connection], None]) -> None:
         self.url = connection.url
-        self.close = close
-        self._socket = connection.socket
-        self._parts: AsyncIterator[bytes] | Iterator[bytes]
-        self._parts = response.aiter_bytes() if connection.loop else response.iter_bytes()
+        self._connection, self._response, self._discard = connection, response, discard
 
     async def read(self, timeout: float) -> bytes:
         """Returns the next part, or no bytes at the end. Raises NoResponse."""
-        self._socket.timeout = timeout
+        self._connection.socket.timeout = timeout
         try:
-            return next(self._parts, b"") if isinstance(self._parts, Iterator) else await anext(self._parts, b"")
-        except httpx.RequestError as error:
-            raise NoResponse(repr(error), was_sent=True) from error
-
-
-class _Network(httpcore.AsyncNetworkBackend, httpcore.AsyncNetworkStream):
-    """Serves httpcore as its backend, and as the one stream of that backend. The socket has its own timeouts."""
-
-    def __init__(self, socket: Socket, proxied_host: bytes) -> None:
-        self.is_opening = False
-        """Nothing but handshakes has left."""
-        self.is_untrusted = False
-        self.timeout = 0.0
-        self.bytes_left = math.inf
-        self._socket = socket
-        self._top: Socket | Tls = socket
-        self._proxied_host = proxied_host
-        self._unsent: list[bytes] = []
-
-    async def connect_tcp(self, host: str, port: int, *_: Any, **__: Any) -> _Network:
-        self.is_opening, self._top, self._socket.timeout = True, self._socket, _CONNECT_TIMEOUT
-        try:
-            await self._socket.connect(host, port)
+            while not (part := self._response.take()) and not self._response.is_whole:
+                self._response.feed(await self._connection.top.read())
         except OSError as error:
-            raise _translated(error, httpcore.ConnectError, httpcore.ConnectTimeout) from error
-        return self
-
-    async def start_tls(
-        self, ssl_context: ssl.SSLContext, server_hostname: str | None = None, timeout: float | None = None
-    ) -> _Network:
-        try:
-            self._top = Tls(self._top, ssl_context, server_hostname)
-            await self._top.shake_hands()
-        except OSError as error:
-            self.is_untrusted = isinstance(error, ssl.SSLCertVerificationError)
-            raise _translated(error, httpcore.ConnectError, httpcore.ConnectTimeout) from error
-        return self
-
-    async def write(self, buffer: bytes, timeout: float | None = None) -> None:
-        """The next `read` sends the data, so that a head and its body share a packet."""
-        self._unsent.append(buffer if self._unsent else with_brackets(buffer, self._proxied_host))
-
-    async def read(self, max_bytes: int, timeout: float | None = None) -> bytes:
-        data, self._unsent = b"".join(self._unsent), []
-        if data and self.is_opening and not is_handshake(data):
-            self.is_opening, self._socket.timeout = False, self.timeout
-        try:
-            with suppress(ConnectionError):  # a node may refuse a request before it has read the body
-                await self._top.write(data)
-            received = await self._top.read()
-        except OSError as error:
-            raise _translated(error, httpcore.ReadError, httpcore.ReadTimeout) from error
-        self.bytes_left -= len(received)
-        if self.bytes_left < 0:
-            raise TooLong
-        return received
-
-    async def aclose(self) -> None:
-        self._socket.close()
-
-
-class _BlockingNetwork(httpcore.NetworkBackend, httpcore.NetworkStream):
-    def __init__(self, network: _Network) -> None:
-        self._network = network
-
-    def connect_tcp(self, host: str, port: int, *_: Any, **__: Any) -> _BlockingNetwork:
-        finish(self._network.connect_tcp(host, port))
-        return self
-
-    def start_tls(
-        self, ssl_context: ssl.SSLContext, server_hostname: str | None = None, timeout: float | None = None
-    ) -> _BlockingNetwork:
-        finish(self._network.start_tls(ssl_context, server_hostname))
-        return self
-
-    def write(self, buffer: bytes, timeout: float | None = None) -> None:
-        finish(self._network.write(buffer))
-
-    def read(self, max_bytes: int, timeout: float | None = None) -> bytes:
-        return finish(self._network.read(max_bytes))
+            raise NoResponse(describe(error), was_sent=True) from error
+        return part
 
     def close(self) -> None:
-        finish(self._network.aclose())
+        self._discard(self._connection)
+        self._response.end()
 
 
-def _has_events(response: httpx.Response) -> bool:
-    return str(response.headers.get("Content-Type")).startswith(EVENTS_TYPE)
+@lru_cache(maxsize=256, typed=True)
+def _parameter(name: str, value: object) -> str:
+    return f"{name}={quote(str(value), safe='')}"
 
 
-def _translated(error: OSError, kind: type[Exception], kind_of_timeout: type[Exception]) -> Exception:
-    return (kind_of_timeout if isinstance(error, TimeoutError) else kind)(str(error))
+def _has_events(response: Response) -> bool:
+    return response.status_code == 200 and response.headers.get("content-type", "").startswith(EVENTS_TYPE)

@@ -3,13 +3,12 @@
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, replace
 
-import httpx
-
 from ._errors import GoneError, OutcomeUnknownError, ReplogError, describe, named
 from ._pages import BEGINNING
 from ._producers import Producer
+from ._response import Response
 
-_RECEIPT = "Replog-Receipt"
+_RECEIPT = "replog-receipt"
 
 
 @dataclass(frozen=True)
@@ -28,7 +27,7 @@ class Continuity:
     epoch, a node checks the last batch's receipt.
     """
 
-    def __init__(self, name: str, last: Batch | None, read: Callable[[Batch], Awaitable[httpx.Response]]) -> None:
+    def __init__(self, name: str, last: Batch | None, read: Callable[[Batch], Awaitable[Response]]) -> None:
         self.last = last
         self._name, self._read = name, read
 
@@ -36,9 +35,9 @@ class Continuity:
         if self.last and not self._continues(producer):
             self.last = replace(self.last, receipt=await self._require(self.last))
 
-    async def after_append(self, producer: Producer, headers: httpx.Headers) -> None:
+    async def after_append(self, producer: Producer, headers: dict[str, str]) -> None:
         """Every stream takes the number 0, also one that has lost the last batch since the first check."""
-        earlier, self.last = self.last, Batch(replace(producer), headers["Stream-Next-Offset"], headers.get(_RECEIPT))
+        earlier, self.last = self.last, Batch(replace(producer), headers["stream-next-offset"], headers.get(_RECEIPT))
         if earlier and producer.number == 0:
             try:
                 await self._require(earlier)

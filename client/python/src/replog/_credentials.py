@@ -7,6 +7,8 @@ import ssl
 import unicodedata
 from pathlib import Path
 
+import certifi
+
 _TOKEN = re.compile(r"[A-Za-z0-9._~+/=-]+")
 _TOKEN_RULE = "letters, digits and -._~+/="
 
@@ -38,6 +40,14 @@ def read_authority(file: str | os.PathLike[str]) -> ssl.SSLContext:
         return ssl.create_default_context(cafile=file)  # OpenSSL has more forms
     except ssl.SSLError as error:
         raise ssl.SSLError(error.errno, f"{file} must contain certificates as PEM: {error}") from error
+
+
+def default_authorities() -> ssl.SSLContext:
+    """Trusts only SSL_CERT_FILE, or else only SSL_CERT_DIR, or else the public authorities."""
+    file, directory = os.environ.get("SSL_CERT_FILE"), os.environ.get("SSL_CERT_DIR")
+    if directory and not file:
+        return ssl.create_default_context(capath=directory)
+    return ssl.create_default_context(cafile=file or certifi.where())
 
 
 def _is_token(lines: list[str]) -> bool:

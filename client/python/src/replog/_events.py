@@ -2,7 +2,10 @@
 
 from collections.abc import Iterator
 
+from ._errors import ReplogError
+
 EVENTS_TYPE = "text/event-stream"
+_MAX_LINE = 1 << 20
 
 
 class EventParser:
@@ -15,10 +18,13 @@ class EventParser:
     def parse(self, part: bytes) -> Iterator[tuple[bytes, bytes]]:
         """Yields the type and the data of an event only after its empty line, so never one that was cut."""
         *lines, self._rest = (self._rest + part).split(b"\n")
+        if len(self._rest) > _MAX_LINE:
+            raise ReplogError("the watch has got a line of more than 1 MiB, which no node sends")
         for line in lines:
             if line.strip():
                 field, _, value = line.partition(b":")
-                self._fields[field] = value.strip()
+                if field in (b"event", b"data"):
+                    self._fields[field] = value.strip()
             else:
                 fields, self._fields = self._fields, {}
                 if b"event" in fields and b"data" in fields:

@@ -7,18 +7,18 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any, Protocol, overload
 
-import httpx
-
-from ._cluster import Cluster, Request
+from ._cluster import Cluster
 from ._errors import DecodeError, GoneError, named
 from ._json import decode
 from ._pages import BEGINNING, NOW, Page, path_of
+from ._request import Request
+from ._response import Response
 
 _EMPTY = re.compile(r"0+\D")  # the offset at which a stream without appends ends
 
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, init=False)
 class Append:
     offset: str
     """The offset after this append."""
@@ -26,6 +26,11 @@ class Append:
     """Its messages, in a JSON stream."""
     data: bytes
     """Its bytes, in any other stream."""
+
+    def __init__(self, offset: str, values: list[Any], data: bytes) -> None:
+        """Takes half the time of the constructor that a frozen class would get."""
+        members = self.__dict__
+        members["offset"], members["values"], members["data"] = offset, values, data
 
 
 @dataclass(frozen=True)
@@ -54,7 +59,7 @@ class Read[Plain, History](Protocol):
         """Returns the first appends after an offset, each with its offset."""
 
 
-@dataclass(frozen=True)
+@dataclass(slots=True)
 class _Part:
     """One response, or several that follow each other."""
 
@@ -91,7 +96,7 @@ async def read_history(
     else:
         whole = await _backwards(get, NOW if before is None else before, _count("last", last, 0))
     values = [value for one in whole.appends for value in one.values]
-    data = b"".join(one.data for one in whole.appends)
+    data = b"".join([one.data for one in whole.appends])
     return HistoryPage(name, values, data, whole.end, whole.closed, whole.skipped, whole.start, whole.appends)
 
 
@@ -123,15 +128,15 @@ async def _backwards(get: _Get, before: str, last: int) -> _Part:
     return whole
 
 
-def _part(name: str, response: httpx.Response) -> _Part:
+def _part(name: str, response: Response) -> _Part:
     headers = response.headers
-    start, end, closed = headers["Replog-Start-Offset"], headers["Stream-Next-Offset"], "Stream-Closed" in headers
+    start, end, closed = headers["replog-start-offset"], headers["stream-next-offset"], "stream-closed" in headers
     wire, cause = decode(response.content)
     if cause:
         raise named(DecodeError, cause, name)
     appends = [
-        Append(one["offset"], one.get("messages", []), base64.b64decode(one.get("base64", "")))
+        Append(one["offset"], one.get("messages", []), base64.b64decode(one["base64"]) if "base64" in one else b"")
         for one in wire["appends"]
     ]
-    skipped = int(headers.get("Replog-Skipped", 0))
-    return _Part(start, end, appends, skipped, closed, closed or "Stream-Up-To-Date" in headers)
+    skipped = int(headers.get("replog-skipped", 0))
+    return _Part(start, end, appends, skipped, closed, closed or "stream-up-to-date" in headers)

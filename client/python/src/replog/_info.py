@@ -6,11 +6,11 @@ from datetime import UTC, datetime
 from functools import partial
 from typing import Any
 
-import httpx
-
-from ._cluster import Cluster, Request, until
+from ._cluster import Cluster, until
 from ._errors import ReplogError, UnavailableError
 from ._pages import NOW, path_of
+from ._request import Request
+from ._response import Response
 
 
 @dataclass(frozen=True)
@@ -82,12 +82,12 @@ def info_of(wire: Mapping[str, Any]) -> StreamInfo:
     return StreamInfo(wire["name"], wire["contentType"], wire["offset"], wire["appends"], wire["closed"], *lifetime)
 
 
-def _listed(response: httpx.Response) -> tuple[list[StreamInfo], str | None]:
+def _listed(response: Response) -> tuple[list[StreamInfo], str | None]:
     page = response.json()
     return [info_of(one) for one in page["streams"]], page["next"]
 
 
-def _details(name: str, response: httpx.Response) -> StreamDetails:
+def _details(name: str, response: Response) -> StreamDetails:
     headers = response.headers
 
     def number(header: str) -> int | None:
@@ -95,14 +95,14 @@ def _details(name: str, response: httpx.Response) -> StreamDetails:
 
     return StreamDetails(
         name,
-        headers["Content-Type"],
-        headers["Stream-Next-Offset"],
-        "Stream-Closed" in headers,
-        number("Stream-TTL"),
-        _time(headers.get("Stream-Expires-At")),
-        number("Replog-Max-Appends"),
-        number("Replog-Max-Bytes"),
-        number("Replog-Max-Age"),
+        headers["content-type"],
+        headers["stream-next-offset"],
+        "stream-closed" in headers,
+        number("stream-ttl"),
+        _time(headers.get("stream-expires-at")),
+        number("replog-max-appends"),
+        number("replog-max-bytes"),
+        number("replog-max-age"),
     )
 
 

@@ -5,10 +5,11 @@ The client never repeats a change that may have succeeded, because that could un
 
 from datetime import UTC, datetime
 
-from ._cluster import Cluster, Request, no_content, until
+from ._cluster import Cluster, no_content, until
 from ._errors import OutcomeUnknownError
 from ._info import look_up
 from ._pages import path_of
+from ._request import Request
 from ._streams import await_producers, checked_at, seconds_of, turn
 
 

@@ -6,16 +6,16 @@ from collections.abc import AsyncIterator
 from dataclasses import dataclass
 from typing import Literal
 
-import httpx
-
-from ._cluster import Cluster, Request, until
-from ._connection import TooLong
+from ._cluster import Cluster, until
 from ._errors import OutcomeUnknownError
 from ._pages import JSON
 from ._producers import Key, text_of_key
 from ._repetitions import Repetitions
+from ._request import Request
+from ._response import MAX_BYTES, Response, TooLong
 
 _LEAST_PAGE, _MOST_PAGE = 256, 8192  # messages
+_FEWEST = 8  # so many of the longest messages fit into a response, also if JSON escapes each character
 _PAGE_BYTES = 1 << 20
 _MAX_BYTES_OF_GROWN_PAGE = 8 << 20
 
@@ -62,27 +62,28 @@ async def read_messages(
     The default concern, "linearizable", shows every committed append, and needs the active master. With "majority", any
     node answers, but it may lag.
     """
-    end, limit = until(deadline), _LEAST_PAGE
+    end, limit, least = until(deadline), _LEAST_PAGE, _LEAST_PAGE
     while True:
         query = {"from": start, "concern": concern, "limit": limit, "show": "messages"}
         request = Request("GET", "/messages", query, {"Accept": JSON}, until=end)
-        if limit > _LEAST_PAGE:  # without compression, the bytes on the connection are those in memory
+        if limit > _FEWEST:
+            request.max_bytes = _MAX_BYTES_OF_GROWN_PAGE if limit > least else MAX_BYTES
+        if limit > _LEAST_PAGE:  # compression would cost more time than it saves
             request.headers = {"Accept": JSON, "Accept-Encoding": "identity"}
-            request.max_bytes = _MAX_BYTES_OF_GROWN_PAGE
         try:
             messages, size = await cluster.send(request, lambda response: (_messages(response), len(response.content)))
         except TooLong:  # long messages follow short ones
-            limit = _LEAST_PAGE
+            limit = least = least if limit > least else _FEWEST
             continue
         if not messages:
             return
         for message in messages:
             yield message
         start = messages[-1].sequence + 1
-        limit = max(_LEAST_PAGE, min(8 * len(messages), _PAGE_BYTES * len(messages) // size, _MOST_PAGE))
+        limit = max(least, min(8 * len(messages), _PAGE_BYTES * len(messages) // size, _MOST_PAGE))
 
 
-def _messages(response: httpx.Response) -> list[Message]:
+def _messages(response: Response) -> list[Message]:
     """A page lists its sequences only if they have a gap."""
     page = json.loads(response.content)
     texts, first = page["messages"], page["from"]

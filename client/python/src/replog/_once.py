@@ -3,9 +3,10 @@
 import os
 from collections.abc import Awaitable, Callable
 
-from ._cluster import Cluster, Request, Stopwatch
+from ._cluster import Cluster
 from ._errors import OutcomeUnknownError, ReplogError, StreamClosedError, is_from_node, named, says
 from ._producers import Producer
+from ._request import Request, Stopwatch
 
 _FENCED = "urn:replog:problem:producer-fenced"
 _UNEXPECTED_DUPLICATE = (

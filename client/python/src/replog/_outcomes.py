@@ -3,13 +3,13 @@
 import json
 import re
 import time
-from collections.abc import Mapping
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from email.utils import mktime_tz, parsedate_tz
 from typing import Any, Protocol
 
 from ._errors import ReplogError, StreamClosedError, UnavailableError, error_of, is_from_node, named, text_of
+from ._response import is_framed
 
 
 class Reply(Protocol):
@@ -19,7 +19,7 @@ class Reply(Protocol):
     def status_code(self) -> int: ...
 
     @property
-    def headers(self) -> Mapping[str, str]: ...
+    def headers(self) -> dict[str, str]: ...
 
     @property
     def content(self) -> bytes: ...
@@ -46,32 +46,27 @@ def refusal(sender: str, response: Reply, stream: str | None, is_head: bool) -> 
     problem = {**_problem(response), "status": status}
     if is_from_node(problem):
         is_unknown = status in (500, 502, 504)
-        is_closed = status == 409 and response.headers.get("Stream-Closed") == "true"
+        is_closed = status == 409 and response.headers.get("stream-closed") == "true"
         error = named(StreamClosedError, text_of(problem), stream, problem) if is_closed else error_of(problem, stream)
     else:
         is_unknown = status in (408, 499) or (status >= 500 and status not in (501, 505))
         kind = UnavailableError if is_unknown or status in (421, 429) else ReplogError
         text = f"{sender} has {'refused a HEAD request' if is_head else 'answered, but not as replog'}"
         error = named(kind, f"{text} (HTTP {status})", stream, {"title": text, **problem})
-    return Failure(error, True, is_unknown, _seconds(response.headers.get("Retry-After", "")))
+    return Failure(error, True, is_unknown, _seconds(response.headers.get("retry-after", "")))
 
 
 def unreadable(sender: str, response: Reply, stream: str | None, cause: Exception) -> Failure:
     """Judges a response of 2xx that lacks what a node would send."""
-    is_json = "json" in response.headers.get("Content-Type", "")
-    if is_json and not is_framed(response) and isinstance(cause, json.JSONDecodeError | UnicodeDecodeError):
+    is_json = "json" in response.headers.get("content-type", "")
+    if is_json and not is_framed(response.headers) and isinstance(cause, json.JSONDecodeError | UnicodeDecodeError):
         return Failure(named(UnavailableError, f"the response of {sender} was cut", stream), is_unknown=True)
     text = f"{sender} has answered with HTTP {response.status_code}, but not as replog; does the URL lead to replog?"
     return Failure(named(ReplogError, text, stream), is_unknown=True)
 
 
-def is_framed(response: Reply) -> bool:
-    """A body without a length or chunks ends with its connection, so it does not show whether it was cut."""
-    return "Content-Length" in response.headers or "Transfer-Encoding" in response.headers
-
-
 def _problem(response: Reply) -> dict[str, Any]:
-    if response.headers.get("Content-Type", "").lower().startswith("application/problem+json"):
+    if response.headers.get("content-type", "").lower().startswith("application/problem+json"):
         with suppress(ValueError, RecursionError):  # no node has written it
             if isinstance(problem := json.loads(response.content), dict):
                 return problem

@@ -6,10 +6,10 @@ from functools import lru_cache
 from typing import Any, Final
 from urllib.parse import quote
 
-import httpx
-
-from ._cluster import Cluster, Request
+from ._cluster import Cluster
 from ._json import decode_pages
+from ._request import Request
+from ._response import Response
 
 BEGINNING: Final = "-1"
 """The offset before the first append."""
@@ -38,7 +38,7 @@ class Page:
 
 def page_of(wire: Mapping[str, Any]) -> Page:
     """Converts a page of a poll or a claim."""
-    data = base64.b64decode(wire.get("base64", ""))
+    data = base64.b64decode(wire["base64"]) if "base64" in wire else b""
     return Page(wire["name"], wire.get("messages", []), data, wire["next"], wire["closed"], wire.get("skipped", 0))
 
 
@@ -51,11 +51,11 @@ async def poll(
 
 @lru_cache(maxsize=1024)
 def path_of(name: str) -> str:
-    # httpx would resolve these segments, and so reach another stream
+    # a proxy would resolve these segments, and so reach another stream
     if {"", ".", ".."} & set(name.split("/")):
         raise ValueError(f'a name must have no segment that is empty, "." or "..": {name!r}')
     return quote(name)
 
 
-def _pages(response: httpx.Response) -> list[dict[str, Any]]:
+def _pages(response: Response) -> list[dict[str, Any]]:
     return list(decode_pages(response.content, depth=3)["pages"])

@@ -4,12 +4,12 @@ from collections.abc import AsyncIterator, Mapping
 from dataclasses import dataclass, replace
 from typing import Any, Literal
 
-import httpx
-
-from ._cluster import Cluster, Request, no_content, until
+from ._cluster import Cluster, no_content, until
 from ._errors import ReplogError, says
 from ._json import UNDECODABLE, decode_pages, to_json
 from ._pages import JSON, Page, page_of, path_of
+from ._request import Request
+from ._response import Response
 
 type _Listed = Literal["failing", "deferred", "parked"]
 
@@ -141,7 +141,7 @@ async def _pages(cluster: Cluster, reader: str, prefix: str, state: _Listed | No
             return
 
 
-def _page(response: httpx.Response) -> tuple[Pool, str | None]:
+def _page(response: Response) -> tuple[Pool, str | None]:
     wire = response.json()
     return _pool(wire), wire.get("next")
 
@@ -169,6 +169,6 @@ def _stream(wire: Mapping[str, Any]) -> PoolStream:
     return PoolStream(wire["name"], wire["from"], wire["lag"], wire["state"], wire["attempt"], *failure, *times)
 
 
-def _skipped(response: httpx.Response) -> Skipped:
+def _skipped(response: Response) -> Skipped:
     wire = decode_pages(response.content, depth=1)
     return Skipped(wire["next"], page_of(wire) if wire["status"] == 200 and not wire.get(UNDECODABLE) else None)

@@ -4,9 +4,10 @@ import json
 import time
 from typing import Any, Literal
 
-from ._cluster import Cluster, Request, Stopwatch
+from ._cluster import Cluster
 from ._errors import OutcomeUnknownError, ReplogError, describe, is_from_node
 from ._json import to_json
+from ._request import Request, Stopwatch
 
 _PAUSE = 0.1
 

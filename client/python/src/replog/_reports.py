@@ -5,13 +5,14 @@ from collections.abc import Callable, Mapping
 from datetime import timedelta
 from typing import Any
 
-from ._cluster import Cluster, Request, no_content, pause_after
+from ._cluster import Cluster, no_content, pause_after
 from ._errors import LoggedOutError, ReplogError, describe, says
 from ._jobs import POSITION_CONFLICTS, milliseconds_of, shortened
 from ._outages import log
 from ._pages import path_of
 from ._places import Done
 from ._pools import lease_request
+from ._request import Request
 from ._writes import position_write
 
 type Pause = Callable[[int], float | timedelta]

@@ -6,19 +6,18 @@ so `finish` runs them to their end without an event loop. Each `until` is a time
 
 import asyncio
 import contextvars
-import importlib
 import inspect
 import math
 import os
+import select
 import selectors
 import socket
+import sys
 import threading
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Coroutine, Iterator
 from contextlib import suppress
 from typing import Any, Protocol, cast
-
-import anyio
 
 from ._threads import start_thread
 
@@ -71,7 +70,7 @@ class Runtime(Protocol):
     def dialer(self) -> Dialer: ...
 
     async def send(self, sock: socket.socket, data: memoryview, until: float, alarm: Alarm) -> int:
-        """Sends a part of the data, and returns its length. Raises TimeoutError at the alarm or at `until`."""
+        """Waits until it has sent a part of the data, and returns its length. Raises TimeoutError as `receive` does."""
 
     async def receive(self, sock: socket.socket, until: float, alarm: Alarm) -> bytes:
         """Raises TimeoutError at the alarm or at `until`."""
@@ -146,10 +145,18 @@ class Blocking:
         return _ThreadDialer()
 
     async def send(self, sock: socket.socket, data: memoryview, until: float, alarm: Alarm) -> int:
-        return _in_slices(sock, lambda: sock.send(data), until, alarm)
+        while True:
+            _await_socket(sock, True, until, alarm)
+            with suppress(BlockingIOError):
+                return sock.send(data)
 
     async def receive(self, sock: socket.socket, until: float, alarm: Alarm) -> bytes:
-        return _in_slices(sock, lambda: sock.recv(_CHUNK), until, alarm)
+        while True:
+            try:
+                return sock.recv(_CHUNK)
+            except BlockingIOError:
+                pass
+            _await_socket(sock, False, until, alarm)
 
     async def call(self, function: Callable[[], Any]) -> Any:
         result = function()
@@ -169,11 +176,16 @@ class Blocking:
         return lambda: None
 
 
-def _in_slices[T](sock: socket.socket, operation: Callable[[], T], until: float, alarm: Alarm) -> T:
+def _await_socket(sock: socket.socket, is_write: bool, until: float, alarm: Alarm) -> None:
     for seconds in _slices(until, alarm):
-        sock.settimeout(seconds)
-        with suppress(TimeoutError):
-            return operation()
+        if sys.platform == "win32":
+            events = any(select.select([] if is_write else [sock], [sock] if is_write else [], [sock], seconds))
+        else:  # select fails from the descriptor 1024 on
+            poll = select.poll()
+            poll.register(sock, select.POLLOUT if is_write else select.POLLIN)
+            events = poll.poll(seconds * 1000)
+        if events:
+            return
     raise TimeoutError("timed out")
 
 
@@ -183,33 +195,40 @@ def _slices(until: float, alarm: Alarm) -> Iterator[float]:
 
 
 class _LoopAlarm:
+    __slots__ = "_waiter", "has_rung", "loop"
+
     def __init__(self) -> None:
         self.has_rung = False
-        self.future: asyncio.Future[None] = asyncio.get_running_loop().create_future()
-        self._waiter: asyncio.Future[None] | None = None  # a task's cancellation also cancels this future
+        self.loop = asyncio.get_running_loop()
+        self._waiter: asyncio.Future[None] | None = None
 
     def ring(self) -> None:
         self.has_rung = True
         with suppress(RuntimeError):  # the loop is closed
-            self.future.get_loop().call_soon_threadsafe(self.wake)
+            self.loop.call_soon_threadsafe(self.nudge)
 
     def wake(self) -> None:
         self.has_rung = True
-        self.future.cancel()
-        self._end_wait()
+        self.nudge()
 
     async def wait(self, until: float) -> None:
-        loop = self.future.get_loop()
-        while not self.has_rung and (left := until - time.monotonic()) > 0:
-            self._waiter = loop.create_future()
-            timer = loop.call_later(min(left, _LONGEST_WAIT), self._end_wait) if left < math.inf else None
-            try:
-                await self._waiter
-            finally:
-                if timer:
-                    timer.cancel()
+        while await self.doze(until):
+            pass
 
-    def _end_wait(self) -> None:
+    async def doze(self, until: float) -> bool:
+        """Like wait, but also ends at a `nudge`. Returns False if the alarm has rung or the time was over before."""
+        if self.has_rung or (left := until - time.monotonic()) <= 0:
+            return False
+        self._waiter = self.loop.create_future()
+        timer = self.loop.call_later(min(left, _LONGEST_WAIT), self.nudge) if left < math.inf else None
+        try:
+            await self._waiter
+        finally:
+            if timer:
+                timer.cancel()
+        return True
+
+    def nudge(self, _: object = None) -> None:
         if self._waiter and not self._waiter.done():
             self._waiter.set_result(None)
 
@@ -240,10 +259,6 @@ class Asyncio:
 
     def __init__(self) -> None:
         self._tasks: set[asyncio.Task[None]] = set()  # a loop has only weak references to them
-        # httpcore would import these in the first call, and a child would wait for ever for an import of another thread
-        _ = anyio.CancelScope, anyio.Event, anyio.Lock
-        with suppress(ModuleNotFoundError):  # the name is private
-            importlib.import_module("anyio._backends._asyncio")
 
     def loop(self) -> object:
         return asyncio.get_running_loop()
@@ -255,13 +270,28 @@ class Asyncio:
         return _LoopDialer()
 
     async def send(self, sock: socket.socket, data: memoryview, until: float, alarm: Alarm) -> int:
-        with suppress(BlockingIOError):
-            return sock.send(data)
         await _within(asyncio.get_running_loop().sock_sendall(sock, part := data[:_CHUNK]), until, alarm)
         return len(part)
 
     async def receive(self, sock: socket.socket, until: float, alarm: Alarm) -> bytes:
-        return await _within(asyncio.get_running_loop().sock_recv(sock, _CHUNK), until, alarm)
+        own = cast(_LoopAlarm, alarm)
+        if sys.platform == "win32":  # its event loop lacks add_reader
+            return await _within(own.loop.sock_recv(sock, _CHUNK), until, alarm)
+        await asyncio.sleep(0)  # on a busy loop, the response arrives within a round, which saves the registration
+        has_time, descriptor = True, None
+        try:
+            while True:
+                try:
+                    return sock.recv(_CHUNK)
+                except BlockingIOError:
+                    if not has_time:
+                        raise TimeoutError("timed out") from None
+                if descriptor is None:
+                    own.loop.add_reader(descriptor := sock.fileno(), own.nudge)
+                has_time = await own.doze(until)
+        finally:
+            if descriptor is not None:
+                own.loop.remove_reader(descriptor)
 
     async def call(self, function: Callable[[], Any]) -> Any:
         result = function()
@@ -282,11 +312,13 @@ class Asyncio:
             task.cancel()
 
     def begin[T](self, work: Work[T], context: contextvars.Context) -> tuple[Awaitable[T], Callable[[], object]]:
-        task = asyncio.create_task(work(), context=context)
+        task, alarm = asyncio.create_task(work(), context=context), _LoopAlarm()
+        task.add_done_callback(alarm.nudge)
 
         async def result() -> T:
             try:
-                await asyncio.wait([task])
+                while not task.done():
+                    await alarm.doze(math.inf)
             except asyncio.CancelledError:  # of the caller, which must outlast the task
                 task.cancel()
                 await asyncio.wait([task])
@@ -321,12 +353,11 @@ async def _within[T](operation: Awaitable[T], until: float, alarm: Alarm) -> T:
 
 async def _first_of(tasks: Collection[asyncio.Future[Any]], until: float, alarm: Alarm) -> asyncio.Future[Any] | None:
     """Returns a task that is done, or None at the alarm or at `until`."""
-    turns = _TURNS_AFTER_TIMEOUT
+    turns, own = _TURNS_AFTER_TIMEOUT, cast(_LoopAlarm, alarm)
+    for task in tasks:
+        task.add_done_callback(own.nudge)
     while not (done := next((task for task in tasks if task.done()), None)) and turns:
-        if not alarm.has_rung and (left := until - time.monotonic()) > 0:
-            events = [*tasks, cast(_LoopAlarm, alarm).future]
-            await asyncio.wait(events, timeout=min(left, _LONGEST_WAIT), return_when=asyncio.FIRST_COMPLETED)
-        else:
+        if not await own.doze(until):
             turns -= 1
             await asyncio.sleep(0)
     return done

@@ -1,8 +1,4 @@
-"""A socket that the client owns, with its layers of TLS.
-
-The sockets of httpx are hidden. With them, `close` could not wake a reader, a forked child could not drop its copies,
-a lookup would outlast its deadline, and a cancelled task would leave a socket open.
-"""
+"""A socket with its layers of TLS. `close` wakes its reader, and a forked child can drop its copy."""
 
 import encodings.idna  # noqa: F401  a child would wait for ever for an import that another thread has begun
 import os
@@ -18,6 +14,7 @@ from typing import Any
 from ._runtime import Runtime
 from ._threads import start_thread
 
+_RECORD = 1 << 14
 _RECORDS = 1 << 18
 _NEXT_ADDRESS_AFTER = 0.25  # RFC 8305
 
@@ -80,7 +77,10 @@ class Socket:
         rest = memoryview(data)
         while rest:
             end = self._end_of_wait()
-            rest = rest[await self._runtime.send(self._sockets[0], rest, end, self._alarm) :]
+            try:
+                rest = rest[self._sockets[0].send(rest) :]
+            except BlockingIOError:
+                rest = rest[await self._runtime.send(self._sockets[0], rest, end, self._alarm) :]
 
     async def read(self) -> bytes:
         end = self._end_of_wait()
@@ -95,7 +95,6 @@ class Socket:
     def is_silent(self) -> bool:
         """An idle connection that has something to read has been closed by the other side."""
         try:
-            self._sockets[0].setblocking(False)
             self._sockets[0].recv(1, socket.MSG_PEEK)
         except OSError as error:
             return isinstance(error, BlockingIOError)
@@ -162,14 +161,22 @@ class Socket:
 
 
 class Tls:
-    def __init__(self, below: Socket | Tls, context: ssl.SSLContext, host: str | None) -> None:
+    def __init__(self, below: Socket | Tls, context: ssl.SSLContext, host: str) -> None:
         self._below = below
         self._incoming, self._outgoing = ssl.MemoryBIO(), ssl.MemoryBIO()
         with _openssl:
+            context.set_alpn_protocols(["http/1.1"])
             self._session = context.wrap_bio(self._incoming, self._outgoing, server_hostname=host)
 
-    async def shake_hands(self) -> None:
-        await self._run(self._session.do_handshake)
+    @classmethod
+    async def over(cls, below: Socket | Tls, context: ssl.SSLContext, host: str) -> Tls:
+        """Shakes hands, and checks that the certificate names the host."""
+        tls = cls(below, context, host)
+        await tls._run(tls._session.do_handshake)
+        return tls
+
+    def is_silent(self) -> bool:
+        return not self._incoming.pending and self._below.is_silent()
 
     async def write(self, data: bytes) -> None:
         for start in range(0, len(data), _RECORDS):
@@ -178,15 +185,18 @@ class Tls:
 
     async def read(self) -> bytes:
         try:
-            return await self._run(self._session.read, _RECORDS)
+            return await self._run(self._session.read, _RECORD)
         except ssl.SSLEOFError:  # HTTP knows whether the response is whole
             return b""
 
     async def _run[T](self, step: Callable[..., T], *args: Any) -> T:
         while True:
-            with suppress(ssl.SSLWantReadError), _openssl:
-                return step(*args)
-            await self._below.write(self._outgoing.read())
+            try:
+                with _openssl:
+                    return step(*args)
+            except ssl.SSLWantReadError:
+                unsent = self._outgoing.read()
+            await self._below.write(unsent)
             if data := await self._below.read():
                 self._incoming.write(data)
             else:

@@ -8,10 +8,8 @@ from contextlib import AbstractAsyncContextManager, nullcontext, suppress
 from functools import partial
 from typing import Any, TypedDict
 
-import httpx
-
 from ._callers import may_wait_for_senders
-from ._cluster import Cluster, Request, TimeLimit, no_content, until
+from ._cluster import Cluster, no_content, until
 from ._continuity import Batch, Continuity
 from ._errors import (
     DecodeError,
@@ -28,9 +26,10 @@ from ._errors import (
 from ._history import read_history
 from ._json import ToJson, decode
 from ._once import Call, refuses_call, store_once
-from ._outcomes import is_framed
 from ._pages import BEGINNING, JSON, NOW, Page, page_of, path_of, poll
 from ._producers import Key, Producer, producer_of_key
+from ._request import Request, TimeLimit
+from ._response import Response, is_framed
 from ._writes import Content, append_write
 
 
@@ -107,7 +106,7 @@ async def fork(
 
 def checked_at(at: str | None) -> str | None:
     """Refuses an empty offset, which a proxy may drop with its header."""
-    if at == "":
+    if isinstance(at, str) and not at.strip():
         raise ValueError("at must not be empty")
     return at
 
@@ -202,7 +201,7 @@ async def append_batch(
     It takes no turn, because close_stream and delete wait for producers in theirs.
     """
 
-    def read_at(batch: Batch) -> Awaitable[httpx.Response]:
+    def read_at(batch: Batch) -> Awaitable[Response]:
         query = {"offset": batch.offset, "replog-receipt": batch.receipt}
         return cluster.send(_request("GET", name, math.inf, query=query, limit=limit), _with_offset)
 
@@ -323,7 +322,7 @@ def after_earlier_tasks[T](write: Callable[[], Awaitable[T]]) -> Coroutine[Any, 
 
 def turn(cluster: Cluster, name: str, request: Request) -> AbstractAsyncContextManager[None]:
     """Waits for the earlier writes of this event loop to the stream. The calls of threads have no order."""
-    return cluster.queue(request, writes_to(name), 1) if cluster.runtime.loop() else nullcontext()
+    return cluster.queue(request, (writes_to(name),), 1) if cluster.runtime.loop() else nullcontext()
 
 
 def writes_to(name: str) -> Hashable:
@@ -354,13 +353,13 @@ async def _send_once(
     of_key: str | None,
     settings: StreamSettings | None,
     continuity: Continuity | None = None,
-) -> httpx.Response:
+) -> Response:
     at, may_put, conflict = request.headers.get("If-Match"), settings is not None, None
     if settings is not None:
         request.restate = partial(_state_creation, creation_of(settings, content.type), Call())
         request.restate(request)
 
-    async def send(producer: Producer) -> tuple[httpx.Response, bool]:
+    async def send(producer: Producer) -> tuple[Response, bool]:
         nonlocal may_put, conflict
         may_share = not continuity
         while True:
@@ -427,7 +426,7 @@ async def _create(cluster: Cluster, name: str, content_type: str, settings: Stre
     numbers = {header: str(number) for (header, _), number in _numbers(settings).items()}
     request.headers = {"Content-Type": content_type, **numbers}
     response = await cluster.send(request, _with_offset)
-    if any(cap not in response.headers for cap in numbers.keys() - {"Stream-TTL"}):
+    if any(cap.lower() not in response.headers for cap in numbers.keys() - {"Stream-TTL"}):
         raise ReplogError(f"{name} exists without its caps: a proxy has dropped their headers", {}, name)
 
 
@@ -440,19 +439,19 @@ async def _offset_after_append(cluster: Cluster, name: str, at: str, end: float)
     return str(pages[0].get("next", at)) if pages and not pages[0].get("skipped") else at
 
 
-def _part(name: str, response: httpx.Response) -> tuple[Page, bool] | None:
+def _part(name: str, response: Response) -> tuple[Page, bool] | None:
     """Returns a page and whether it is the last, or None for bytes that a proxy may have cut unnoticed."""
     offset, headers = _offset(response), response.headers
     values: list[Any] = []
     data = response.content
-    if is_json(headers.get("Content-Type", "")):
+    if is_json(headers.get("content-type", "")):
         (values, cause), data = decode(data), b""
         if cause:
             raise named(DecodeError, cause, name)
-    elif not is_framed(response):
+    elif not is_framed(headers):
         return None
-    page = Page(name, values, data, offset, "Stream-Closed" in headers, int(headers.get("Replog-Skipped", 0)))
-    return page, "Stream-Up-To-Date" in headers
+    page = Page(name, values, data, offset, "stream-closed" in headers, int(headers.get("replog-skipped", 0)))
+    return page, "stream-up-to-date" in headers
 
 
 async def _part_from_poll(cluster: Cluster, name: str, offset: str, end: float) -> tuple[Page, bool]:
@@ -476,10 +475,10 @@ def _essence(content_type: str) -> str:
     return content_type.partition(";")[0].strip().lower()
 
 
-def _offset(response: httpx.Response) -> str:
-    return response.headers["Stream-Next-Offset"]
+def _offset(response: Response) -> str:
+    return response.headers["stream-next-offset"]
 
 
-def _with_offset(response: httpx.Response) -> httpx.Response:
+def _with_offset(response: Response) -> Response:
     _offset(response)
     return response

@@ -8,23 +8,23 @@ import time
 from collections import deque
 from collections.abc import Callable, Hashable, Iterator
 from contextlib import contextmanager, suppress
-from functools import partial
-from http.cookiejar import CookieJar
 from typing import Any, Protocol
 from weakref import WeakSet, WeakValueDictionary
 
-import httpx
-
-from ._connection import Connection, EventStream, NoResponse
-from ._gates import Gate
+from ._connection import Connection, Cookies, EventStream, NoResponse
+from ._gates import Gates
 from ._producers import Producers
 from ._proxies import proxy_for
+from ._request import Request
+from ._response import Response
 from ._runtime import Alarm, Runtime
 from ._sharing import Pool
 from ._socket import load_trust
+from ._urls import Url
 
 _IDLE_TIME = 5
 _MAX_IDLE = 64
+_KEPT_POOLS = 8
 _MAX_FAILED_BUFFERS = 1000
 
 
@@ -49,17 +49,18 @@ class ListedBuffer(Protocol):
 class _Process:
     """What a client has in one process. A forked child begins with a new one, and takes no lock of the old one."""
 
-    def __init__(self) -> None:
+    def __init__(self, runtime: Runtime) -> None:
         self.lock = threading.RLock()
         self.idle: deque[Connection] = deque(maxlen=_MAX_IDLE)
         self.busy: set[Connection] = set()
         self.alarms: set[Alarm] = set()
-        self.gates: WeakValueDictionary[Hashable, Gate] = WeakValueDictionary()
+        self.gates = Gates(runtime)
         self.pools: WeakValueDictionary[Hashable, Pool[Any]] = WeakValueDictionary()
+        self.kept_pools: deque[Pool[Any]] = deque(maxlen=_KEPT_POOLS)  # these outlast their calls
         self.producers = Producers()
         self.buffers: dict[str, set[ListedBuffer]] = {}  # by stream
         self.failed: dict[ListedBuffer, None] = {}  # the listed buffers that have failed, the oldest first
-        self.cookies = CookieJar()  # of a load balancer
+        self.cookies = Cookies()
 
     def discard(self, connection: Connection) -> None:
         connection.socket.close()
@@ -68,21 +69,24 @@ class _Process:
 
 class Transport:
     def __init__(
-        self, runtime: Runtime, urls: list[str], trust: ssl.SSLContext | None, read_trust: Callable[[], ssl.SSLContext]
+        self, runtime: Runtime, nodes: list[Url], trust: ssl.SSLContext | None, read_trust: Callable[[], ssl.SSLContext]
     ) -> None:
         self.runtime = runtime
         self.closed_at: float | None = None
-        self._proxies = {url: proxy_for(httpx.URL(url)) for url in urls}
-        has_tls = any(url.startswith("https:") for url in urls)
+        self._nodes = {str(node): node for node in nodes}
+        self._proxies = {str(node): proxy_for(node) for node in nodes}
         self._read_trust = read_trust
-        # without a context, httpx would load its own
-        self._trust = trust or (read_trust() if has_tls else ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT))
-        self._processes = {os.getpid(): _Process()}
+        self._trust = trust or (read_trust() if any(node.scheme == "https" for node in nodes) else None)
+        self._processes = {os.getpid(): _Process(self.runtime)}
         _transports.add(self)
 
     @property
     def producers(self) -> Producers:
         return self._process().producers
+
+    @property
+    def gates(self) -> Gates:
+        return self._process().gates
 
     def watch(self, buffer: ListedBuffer, is_watched: bool) -> None:
         """Lists a producer's buffer for close_stream, delete, the client's close and the program's exit."""
@@ -109,19 +113,14 @@ class Transport:
         listed = self._process().buffers
         return [one for some in listed.copy().values() for one in some] if name is None else list(listed.get(name, ()))
 
-    def gate(self, name: Hashable, width: int) -> Gate:
-        """Each event loop has its own gates, so that a loop which stands still holds up no other."""
-        process, key = self._process(), (self.runtime.loop(), name)
-        with process.lock:
-            return process.gates.get(key) or process.gates.setdefault(key, Gate(width))
-
     def pool[T](self, name: Hashable, new: Callable[[], Pool[T]]) -> Pool[T]:
         """Each event loop has its own pools, as it has its own gates."""
         process, key = self._process(), (self.runtime.loop(), name)
         if pool := process.pools.get(key):
             return pool
         with process.lock:
-            return process.pools.setdefault(key, new())
+            process.kept_pools.append(pool := process.pools.setdefault(key, new()))
+            return pool
 
     @contextmanager
     def alarm(self, outlives_close: bool = False, alarm: Alarm | None = None) -> Iterator[Alarm]:
@@ -143,13 +142,10 @@ class Transport:
     def describe(self, url: str) -> str:
         return f"{url} through {proxy.description}" if (proxy := self._proxies[url]) else url
 
-    async def exchange(
-        self, url: str, method: str, path: str, timeout: float, until: float, outlives_close: bool, **parts: Any
-    ) -> httpx.Response:
-        """Returns a response, or raises NoResponse. `timeout` is the longest silence, and `parts` go to Connection."""
-        send = partial(self._exchange, url, method, path, timeout, until, outlives_close, **parts)
+    async def exchange(self, url: str, request: Request, headers: dict[str, str], until: float) -> Response:
+        """Returns a response, or raises NoResponse."""
         try:
-            return await send()
+            return await self._exchange(url, request, headers, until)
         except NoResponse as error:
             if not error.is_untrusted:
                 raise
@@ -157,26 +153,23 @@ class Transport:
                 self._trust = load_trust(self._read_trust)  # the nodes may have a new authority
             except (OSError, ValueError) as failure:
                 raise NoResponse(f"{error}; cannot read the authority again: {failure}", False, True) from failure
-        return await send()
+        return await self._exchange(url, request, headers, until)
 
-    async def _exchange(
-        self, url: str, method: str, path: str, timeout: float, until: float, outlives_close: bool, **parts: Any
-    ) -> httpx.Response:
+    async def _exchange(self, url: str, request: Request, headers: dict[str, str], until: float) -> Response:
         process, response = self._process(), None
         connection = self._take_idle(process, url) or Connection(
-            self.runtime, url, self._trust, self._proxies[url], process.cookies
+            self.runtime, self._nodes[url], self._trust, self._proxies[url], process.cookies
         )
         try:
             process.busy.add(connection)
-            if self.closed_at is not None and not outlives_close:
+            if self.closed_at is not None and not request.outlives_close:
                 raise NoResponse("the client is closed", was_sent=False)
-            response = await connection.exchange(method, path, timeout, until, **parts)
+            response = await connection.exchange(request, headers, until)
             return response
         finally:
-            if response is not None and not response.is_closed:  # it stays busy, so that `close` ends it
-                events = EventStream(connection, response, partial(process.discard, connection))
-                response.extensions[EventStream.KEY] = events
-            elif response is not None and connection.socket.is_open():
+            if response and response.has_events:  # the connection stays busy, so that `close` ends it
+                response.events = EventStream(connection, response, process.discard)
+            elif response and response.is_reusable and connection.socket.is_open():
                 connection.idle_since = time.monotonic()
                 process.busy.discard(connection)
                 process.idle.append(connection)
@@ -200,7 +193,7 @@ class Transport:
         """Compares the id on each call, because a server that forks in C, such as uWSGI, runs no hook."""
         pid = os.getpid()
         if pid not in self._processes:
-            self._processes.setdefault(pid, _Process())
+            self._processes.setdefault(pid, _Process(self.runtime))
             for other in self._processes.copy().keys() - {pid}:
                 if inherited := self._processes.pop(other, None):
                     for connection in (*inherited.idle, *inherited.busy):
@@ -209,19 +202,21 @@ class Transport:
 
     def _take_idle(self, process: _Process, url: str) -> Connection | None:
         others, found = [], None
-        with suppress(IndexError):  # none is left
-            while not found:
+        while not found:
+            try:
                 connection = process.idle.pop()
-                # Windows ties a socket to the first event loop that uses it
-                is_foreign = sys.platform == "win32" and connection.loop is not self.runtime.loop()
-                if is_foreign or time.monotonic() - connection.idle_since > _IDLE_TIME:
-                    connection.socket.close()
-                elif connection.url != url:
-                    others.append(connection)
-                elif connection.socket.is_silent():
-                    found = connection
-                else:
-                    connection.socket.close()
+            except IndexError:  # none is left
+                break
+            # Windows ties a socket to the first event loop that uses it
+            is_foreign = sys.platform == "win32" and connection.loop is not self.runtime.loop()
+            if is_foreign or time.monotonic() - connection.idle_since > _IDLE_TIME:
+                connection.socket.close()
+            elif connection.url != url:
+                others.append(connection)
+            elif connection.top.is_silent():
+                found = connection
+            else:
+                connection.socket.close()
         process.idle.extend(reversed(others))
         return found
 

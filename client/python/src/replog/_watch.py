@@ -10,14 +10,14 @@ from contextlib import closing
 from dataclasses import dataclass
 from typing import Literal
 
-import httpx
-
-from ._cluster import Cluster, Request, until
+from ._cluster import Cluster, until
 from ._connection import EventStream, NoResponse
 from ._errors import ReplogError, describe, is_from_node
 from ._events import EventParser
 from ._info import StreamInfo, info_of
 from ._outages import log
+from ._request import Request
+from ._response import Response
 from ._runtime import iterate
 
 _SILENCE = 30  # a node sends a comment every 10 s
@@ -139,6 +139,8 @@ class AsyncWatcher(_Watcher):
         return self._changes()
 
 
-def _events(response: httpx.Response) -> EventStream:
-    events: EventStream = response.extensions.pop(EventStream.KEY)  # or else the two would form a cycle
+def _events(response: Response) -> EventStream:
+    if not isinstance(events := response.events, EventStream):
+        raise TypeError("a node sends an event stream")
+    response.events = None  # or else the two would form a cycle
     return events

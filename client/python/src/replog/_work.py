@@ -11,10 +11,8 @@ from dataclasses import replace
 from functools import partial
 from typing import Any, Literal, NamedTuple
 
-import httpx
-
 from ._callers import is_from_signal_handler
-from ._cluster import Cluster, Request, pause_after
+from ._cluster import Cluster, pause_after
 from ._commits import Position, Writes, commit
 from ._errors import ReplogError, describe, says
 from ._jobs import AsyncJob, Job, Verdict
@@ -23,6 +21,8 @@ from ._outages import log
 from ._pages import page_of, path_of
 from ._places import Ending, Places
 from ._reports import Pause, Reporter
+from ._request import Request
+from ._response import Response
 from ._ticker import TICK, Ticker
 from ._turnstile import Turnstile
 
@@ -332,11 +332,11 @@ async def _nothing() -> None:
     """Ends a job that has no lease."""
 
 
-def _one_page(response: httpx.Response) -> list[dict[str, Any]]:
+def _one_page(response: Response) -> list[dict[str, Any]]:
     return [] if response.status_code == 204 else [_checked(decode_pages(response.content, depth=1))]
 
 
-def _many_pages(response: httpx.Response) -> list[dict[str, Any]]:
+def _many_pages(response: Response) -> list[dict[str, Any]]:
     return [] if response.status_code == 204 else list(map(_checked, decode_pages(response.content, depth=3)["pages"]))
 
 

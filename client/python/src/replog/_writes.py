@@ -13,7 +13,7 @@ from ._producers import Producer
 MAX_BODY = 16 * 1024
 _MAX_TEXT = 1024  # so that each write fits into a request
 
-# httpx or the node may treat other values of a header differently from a member of JSON.
+# The node may treat other values of a header differently from a member of JSON.
 _PLAIN_OFFSET = re.compile(r"[0-9a-f-]{1,64}")
 _PLAIN_TYPE = re.compile(r"[\w.+-]{1,64}/[\w.+-]{1,64}(; ?charset=utf-8)?", re.ASCII | re.IGNORECASE)
 
@@ -34,14 +34,14 @@ class Result:
 
     def __init__(self, wire: Mapping[str, Any]) -> None:
         self.status_code = int(wire["status"])
-        self.headers: dict[str, str] = {"Stream-Next-Offset": wire["offset"]} if "offset" in wire else {}
+        self.headers: dict[str, str] = {"stream-next-offset": wire["offset"]} if "offset" in wire else {}
         self.content = b""
         if "closed" in wire:
-            self.headers["Stream-Closed"] = json.dumps(wire["closed"])
+            self.headers["stream-closed"] = json.dumps(wire["closed"])
         if "retryAfter" in wire:
-            self.headers["Retry-After"] = str(wire["retryAfter"])
+            self.headers["retry-after"] = str(wire["retryAfter"])
         if "problem" in wire:
-            self.headers["Content-Type"], self.content = "application/problem+json", to_json(wire["problem"])
+            self.headers["content-type"], self.content = "application/problem+json", to_json(wire["problem"])
 
 
 def append_write(name: str, content: Content, at: str | None, create: str | None, producer: Producer) -> bytes | None:

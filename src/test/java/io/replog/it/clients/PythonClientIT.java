@@ -87,25 +87,6 @@ class PythonClientIT {
     passes(module, Map.of("EVENT_LOOP", "uvloop"));
   }
 
-  /** The package sets a private member of httpx, so each version needs a test. */
-  @ParameterizedTest
-  @MethodSource("modules")
-  void itPassesThemWithTheLowestHttpx(String module) {
-    passesWithHttpx("lowest", module);
-  }
-
-  @ParameterizedTest
-  @MethodSource("modules")
-  void itPassesThemWithTheHighestHttpx(String module) {
-    passesWithHttpx("highest", module);
-  }
-
-  private static void passesWithHttpx(String version, String module) {
-    Path libraries = PrintedPrograms.LIBRARIES.resolve(version);
-    assertThat(libraries.resolve("httpx")).isDirectory();
-    passes(module, Map.of("PYTHONPATH", "" + libraries));
-  }
-
   private static void passes(String module, Map<String, String> variant) {
     Map<String, String> variables = new HashMap<>(environment);
     variables.putAll(variant);

@@ -21,7 +21,6 @@ from ._runtime import finish
 from ._threads import start_thread
 from ._writes import Content
 
-_BYTES = bytes, bytearray, memoryview
 WAIT_AFTER_INTERRUPTION = 2
 
 
@@ -44,7 +43,7 @@ class _Target:
         self._last: Batch | None = None
 
     def encode(self, value: object) -> bytes:
-        if self._is_json and not isinstance(value, _BYTES):
+        if self._is_json and not isinstance(value, _streams.BYTES):
             part, self._type = self._to_json(value), self._type or JSON
         elif self._is_json and self._type:
             raise TypeError("a producer of JSON takes no bytes")

@@ -18,6 +18,7 @@ from ._producers import Key, Producer, producer_of_key
 from ._request import Request
 from ._response import Response
 from ._streams import (
+    BYTES,
     Create,
     await_producers,
     checked_at,
@@ -209,9 +210,9 @@ def _change(write: Write, encoder: ToJson) -> _Part:
 
 
 def _content(data: Sequence[object], content_type: str | None, encoder: ToJson) -> Content:
-    if isinstance(data, bytes | bytearray | memoryview) or (content_type and not is_json(content_type)):
+    if isinstance(data, BYTES) or (content_type and not is_json(content_type)):
         content = encode(data, content_type, encoder)
-    elif isinstance(data, str | Mapping):
+    elif type(data) is not list and isinstance(data, str | Mapping):
         raise TypeError(f"a write appends a list of values, not one {type(data).__name__}; write [value]")
     else:
         content = encode_all(data, encoder)

@@ -13,14 +13,15 @@ ToJson = Callable[[object], bytes]
 UNDECODABLE = "undecodable"
 """The member in which a page has the cause, if Python cannot decode its `messages`."""
 
+_ENCODER = json.JSONEncoder(ensure_ascii=False, allow_nan=False, separators=(",", ":"))
+_DECODER = json.JSONDecoder()
 _SCALARS = frozenset({str, int, float, bool, type(None)})
 _STRING_OR_BRACKET = re.compile(rb'"[^"\\]*(?:\\.[^"\\]*)*"|[\[\]{}]')
 
 
 def to_json(value: object) -> bytes:
     """Writes half a surrogate pair as an escape, because UTF-8 cannot encode it."""
-    text = json.dumps(value, ensure_ascii=False, allow_nan=False, separators=(",", ":"))
-    return text.encode(errors="backslashreplace")
+    return _ENCODER.encode(value).encode(errors="backslashreplace")
 
 
 def value_encoder(encoder: Encoder | None) -> ToJson:
@@ -53,7 +54,7 @@ def decode(data: bytes) -> tuple[Any, str | None]:
     Raises ValueError if the data is no JSON.
     """
     try:
-        return json.loads(data), None
+        return _DECODER.decode(data.decode("utf-8", "surrogatepass")), None
     except (json.JSONDecodeError, UnicodeDecodeError):
         raise
     except (ValueError, RecursionError) as error:

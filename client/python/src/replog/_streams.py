@@ -45,6 +45,8 @@ class StreamSettings(TypedDict, total=False):
 
 Create = bool | StreamSettings
 
+BYTES = bytes, bytearray, memoryview
+
 # each number of StreamSettings, with its header in a PUT and its member in `create`
 _NUMBERS = {
     "ttl": ("Stream-TTL", "ttl"),
@@ -129,7 +131,7 @@ def _first_ttl(ttl: float | None) -> int | None:
 
 def settings_of(create: Create) -> StreamSettings | None:
     """Refuses an unknown setting, because a mistyped TTL would keep the stream for ever."""
-    if not isinstance(create, Mapping):
+    if isinstance(create, bool) or not isinstance(create, Mapping):
         return {} if create else None
     known = StreamSettings.__annotations__
     if unknown := [str(setting) for setting in create if setting not in known]:
@@ -150,7 +152,7 @@ def require_type(settings: StreamSettings | None, content_type: str) -> None:
 
 
 def encode(value: object, content_type: str | None, to_json: ToJson) -> Content:
-    if isinstance(value, bytes | bytearray | memoryview):
+    if isinstance(value, BYTES):
         return Content(bytes(value), content_type or "application/octet-stream")
     if content_type is None or is_json(content_type):
         return Content(to_json([value]), JSON, True)
@@ -160,7 +162,7 @@ def encode(value: object, content_type: str | None, to_json: ToJson) -> Content:
 
 
 def encode_all(values: Iterable[object], to_json: ToJson) -> Content:
-    if isinstance(values, str | bytes | bytearray | memoryview | Mapping):
+    if type(values) is not list and isinstance(values, (str, *BYTES, Mapping)):
         raise TypeError(f"append_all takes several values, such as a list, not one {type(values).__name__}; use append")
     return Content(to_json(list(values)), JSON, True)
 

@@ -23,6 +23,7 @@ from ._socket import load_trust
 from ._urls import Url
 
 _IDLE_TIME = 5
+_FRESH = 0.001  # a read takes a connection that has just served without a probe, which would cost a thread the GIL
 _MAX_IDLE = 64
 _KEPT_POOLS = 8
 _MAX_FAILED_BUFFERS = 1000
@@ -157,7 +158,7 @@ class Transport:
 
     async def _exchange(self, url: str, request: Request, headers: dict[str, str], until: float) -> Response:
         process, response = self._process(), None
-        connection = self._take_idle(process, url) or Connection(
+        connection = self._take_idle(process, url, request.method in ("GET", "HEAD")) or Connection(
             self.runtime, self._nodes[url], self._trust, self._proxies[url], process.cookies
         )
         try:
@@ -200,7 +201,7 @@ class Transport:
                         connection.socket.disown()
         return self._processes[pid]
 
-    def _take_idle(self, process: _Process, url: str) -> Connection | None:
+    def _take_idle(self, process: _Process, url: str, is_read: bool) -> Connection | None:
         others, found = [], None
         while not found:
             try:
@@ -209,11 +210,11 @@ class Transport:
                 break
             # Windows ties a socket to the first event loop that uses it
             is_foreign = sys.platform == "win32" and connection.loop is not self.runtime.loop()
-            if is_foreign or time.monotonic() - connection.idle_since > _IDLE_TIME:
+            if is_foreign or (age := time.monotonic() - connection.idle_since) > _IDLE_TIME:
                 connection.socket.close()
             elif connection.url != url:
                 others.append(connection)
-            elif connection.top.is_silent():
+            elif (is_read and age < _FRESH) or connection.top.is_silent():
                 found = connection
             else:
                 connection.socket.close()

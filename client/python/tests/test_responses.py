@@ -4,10 +4,12 @@ import gzip
 import json
 import random
 import socket
+import sys
 import tracemalloc
 import unittest
 from collections.abc import Iterable
 from itertools import chain, pairwise, repeat
+from types import FrameType
 from unittest import mock
 from urllib.parse import parse_qs, urlsplit
 
@@ -47,7 +49,6 @@ def parsed(parts: Iterable[bytes]) -> Response:
     for part in chain(parts, [b""]):
         if not response.is_whole:
             response.feed(part)
-    response.end()
     return response
 
 
@@ -63,9 +64,20 @@ class Parser(unittest.TestCase):
                     if shows_cut or place < len(whole) - len(body):
                         self.assertRaises(BadResponse, parsed, [whole[:place]])
 
-    def test_an_interrupt_within_the_parser_stays_an_interrupt(self) -> None:
-        with mock.patch.object(Response, "on_header", side_effect=KeyboardInterrupt):
-            self.assertRaises(KeyboardInterrupt, parsed, [CHUNKED])
+    def test_the_parser_runs_no_python_code_in_which_it_could_swallow_an_interrupt(self) -> None:
+        def note(frame: FrameType, event: str, _: object) -> None:
+            if event == "call":
+                called.add(frame.f_code.co_name)
+
+        called, wholes = set(), list(forms(b"[1]", random.Random(1)))
+        sys.setprofile(note)
+        try:
+            for whole in wholes:
+                parsed([whole])
+        finally:
+            sys.setprofile(None)
+        self.assertIn("feed", called)
+        self.assertEqual([name for name in called if name.startswith("on_")], [])
 
 
 class Blocking(Test):

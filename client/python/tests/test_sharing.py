@@ -187,6 +187,15 @@ class Blocking(Test):
         self.assert_stored_once(futures)
         self.assertEqual((len(relay.requests), self.values(self.names[3])), (1, []))
 
+    def test_calls_leave_when_they_are_as_many_as_those_under_way(self):
+        answer, release = self.held()
+        relay, futures = self.together(answer, *self.appends())
+        futures += [background(call, self.last_client) for call in self.appends(6)[3:]]
+        wait_for(lambda: len(relay.requests) == 2)
+        release.set()
+        self.assert_stored_once(futures)
+        self.assertEqual([len(writes) for writes in shared(relay)], [3, 3])
+
     def test_a_request_that_hangs_holds_up_no_other_call_and_ends_with_the_client(self):
         relay, futures = self.together(first_then_node(Exchange.stay_silent), *self.appends())
         with mock.patch("replog._sharing._SLOW", 0.1):
@@ -216,6 +225,15 @@ class Asyncio(Blocking):
         offsets = asyncio.run(run(relay := self.relay(answer), 1))
         self.assertEqual((offsets, len(relay.requests)), ([self.node.read(name).offset for name in self.names[1:3]], 1))
         asyncio.run(run(self.relay(Exchange.stay_silent), 3))
+
+    def test_calls_that_begin_together_fill_requests_of_128_writes(self):
+        async def run():
+            async with replog.AsyncClient(relay.url, token=TOKEN) as client:
+                await asyncio.gather(*(client.append(f"{self.name}/new/{n}", n, create=True) for n in range(260)))
+
+        relay = self.relay(Exchange.forward)
+        asyncio.run(run())
+        self.assertEqual([len(writes) for writes in shared(relay)], [128, 128, 4])
 
     def test_a_burst_has_requests_of_bounded_size(self):
         async def run():

@@ -296,6 +296,14 @@ class Programs(Test):
         self.assertCountEqual(self.values(), range(50))
         asyncio.run(client.aclose())
 
+    def test_a_dropped_client_closes_its_sockets_without_the_garbage_collector(self):
+        gc.disable()
+        self.addCleanup(gc.enable)
+        before = open_sockets()
+        replog.Client(URL, token=TOKEN).append(self.name, 1, create=True)
+        asyncio.run(replog.AsyncClient(URL, token=TOKEN).append(self.name, 2))
+        self.assertLessEqual(open_sockets(), before)
+
     def test_a_signal_handler_may_close_the_client_under_its_follower(self):
         relay = self.relay(lambda request: (os.kill(os.getpid(), signal.SIGUSR1), request.stay_silent())[1])
         client = self.client(relay.url)

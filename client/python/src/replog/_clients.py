@@ -187,8 +187,8 @@ class AsyncPools(_Calls):
 class Client(_Client):
     """The blocking client. Threads may share it, and a forked child may go on using it.
 
-    A client has at most 32 open requests, and 32 more for `append_message`. Further calls wait in order. Followers and
-    workers never wait behind these calls.
+    A client has at most 32 open requests, 32 shared ones, and 32 more for `append_message`. Further calls wait in
+    order. Followers and workers never wait behind these calls.
 
     The logger "replog" warns when an outage begins or its cause changes, when a job fails, and when a lease is lost.
     """

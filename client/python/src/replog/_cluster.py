@@ -3,6 +3,7 @@
 import asyncio
 import math
 import time
+import weakref
 from collections.abc import Awaitable, Callable, Hashable, Iterable, Sequence
 from functools import partial
 from typing import cast
@@ -155,7 +156,7 @@ class Cluster:
         pool = self._pool(url, None, outlives_close=True)
         seats: list[Seat[Result | Failure]] = [Seat(write, math.inf, self.runtime.alarm()) for write in writes]
         try:
-            await pool.ride_together(seats)
+            await pool.ride(*seats)
         finally:
             for seat in seats:
                 pool.leave(seat)
@@ -289,8 +290,9 @@ class Cluster:
         return self.transport.pool((url, lane, outlives_close), lambda: self._new_pool(url, lane, outlives_close))
 
     def _new_pool(self, url: str, lane: str | None, outlives_close: bool) -> Pool[Result | Failure]:
-        """Finishes have no lane. One request may take them all, because their worker meanwhile claims more."""
-        return Pool(self.runtime, partial(self._send_writes, url, lane, outlives_close), _crash, splits=bool(lane))
+        """The transport keeps the pool. A cycle would keep the sockets of a dropped client open."""
+        send = partial(Cluster._send_writes, weakref.proxy(self), url, lane and "shared", outlives_close)
+        return Pool(self.runtime, send, _crash)
 
     async def _send_writes(
         self, url: str, lane: str | None, outlives_close: bool, writes: list[bytes], end: float
@@ -299,7 +301,7 @@ class Cluster:
         request = Request("POST", "/v1/writes", {}, {"Content-Type": "application/json"}, body_of(writes), until=end)
         request.lane, request.outlives_close, request.wraps_token_failure = lane, outlives_close, True
         try:
-            result = await self._attempt(url, request, lambda response: results_of(response.content, len(writes)))
+            result = await self._attempt_in_lane(url, request, lambda one: results_of(one.content, len(writes)))
         except ReplogError:  # it has not left, and each call meets the cause by itself
             return [None] * len(writes)
         if not isinstance(result, Failure):

@@ -1,6 +1,7 @@
 """One connection to a node, perhaps through a proxy. It writes a request, and reads its response."""
 
 import io
+import re
 import ssl
 import urllib.request
 import urllib.response
@@ -41,10 +42,10 @@ class Cookies:
         cast(CookieJar, self.jar).add_cookie_header(request := urllib.request.Request(url))
         return f"Cookie: {cookies}\r\n" if (cookies := request.get_header("Cookie")) else ""
 
-    def note(self, url: str, lines: list[str]) -> None:
+    def note(self, url: str, head: bytes) -> None:
         headers = HTTPMessage()
-        for line in lines:
-            headers["Set-Cookie"] = line
+        for line in re.findall(r"(?i)\nset-cookie:(.*)\r", head.decode("latin-1")):
+            headers["Set-Cookie"] = line.strip()
         if self.jar is None:
             self.jar = CookieJar()
         response = urllib.response.addinfourl(io.BytesIO(), headers, url)
@@ -80,18 +81,14 @@ class Connection:
                 await self.top.write(message)
             except ConnectionError:  # a node may refuse a request before it has read the body
                 pass
-            while not (response.is_whole or response.has_events):
+            while not (response.is_whole or has_events(request, response)):
                 response.feed(await self.top.read())
-                response.has_events = request.wants_events and _has_events(response)
         except OSError as error:
             if request.max_bytes and isinstance(error, TooLong):
                 raise
             raise NoResponse(describe(error), was_sent, isinstance(error, ssl.SSLCertVerificationError)) from error
-        finally:
-            if not response.has_events:
-                response.end()
-        if response.cookies:
-            self._cookies.note(self.url + request.path, response.cookies)
+        if "set-cookie" in response.headers:
+            self._cookies.note(self.url + request.path, response.head)
         return response
 
     async def _open(self) -> None:
@@ -141,7 +138,6 @@ class EventStream:
 
     def close(self) -> None:
         self._discard(self._connection)
-        self._response.end()
 
 
 @lru_cache(maxsize=256, typed=True)
@@ -149,5 +145,6 @@ def _parameter(name: str, value: object) -> str:
     return f"{name}={quote(str(value), safe='')}"
 
 
-def _has_events(response: Response) -> bool:
-    return response.status_code == 200 and response.headers.get("content-type", "").startswith(EVENTS_TYPE)
+def has_events(request: Request, response: Response) -> bool:
+    is_wanted = request.wants_events and response.status_code == 200
+    return is_wanted and response.headers.get("content-type", "").startswith(EVENTS_TYPE)

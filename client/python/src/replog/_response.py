@@ -3,6 +3,7 @@
 import io
 import json
 import zlib
+from functools import partial
 from typing import Any
 
 import httptools
@@ -19,31 +20,34 @@ class TooLong(BadResponse):
     """The body has more bytes than its request allows."""
 
 
-class _Surplus(Exception):
-    """Stops the parser at bytes behind the response."""
+class _Callbacks:
+    """Has only built-in functions. In a function of Python, httptools would swallow a KeyboardInterrupt."""
+
+    def __init__(self) -> None:
+        self.headers: dict[bytes, bytes] = {}
+        self.parts: list[bytes] = []
+        self.borders: list[None] = []  # one for each beginning and each end of a response
+        self.on_header, self.on_body = self.headers.__setitem__, self.parts.append
+        self.on_message_begin = self.on_message_complete = partial(self.borders.append, None)
 
 
 class Response:
-    """The methods `on_…` are the callbacks of the parser."""
-
     status_code = 0
+    head = b""
+    headers: dict[str, str]
+    """The names are in lower case."""
     content = b""
     is_whole = False
-    has_events = False
-    """The body is an event stream, which `events` reads."""
-    events: Any = None
     is_reusable = False
     """The connection may carry another request."""
+    events: Any = None
+    """The EventStream that reads the body, if its caller wants one."""
 
     def __init__(self, has_body: bool, max_bytes: int) -> None:
-        self.headers: dict[str, str] = {}
-        """The names are in lower case."""
-        self.cookies: list[str] = []
         self._has_body, self._max_bytes = has_body, max_bytes
         self._body = io.BytesIO()
-        self._framing = 0  # the bytes since the body has last grown: a head, the line of a chunk, or trailers
+        self._framing = 0  # the bytes since the body has last grown: heads, the line of a chunk, or trailers
         self._gzip: Any = None
-        self._parser: Any = httptools.HttpResponseParser(self)
 
     def json(self) -> Any:
         return json.loads(self.content)
@@ -53,18 +57,17 @@ class Response:
         if not data:
             if not self.status_code or is_framed(self.headers):
                 raise BadResponse(f"the connection has ended {'within' if self.status_code else 'without'} a response")
-            return self.on_message_complete()
+            return self._end()
         self._framing += len(data)
         try:
-            self._parser.feed_data(data)
-        except (httptools.HttpParserError, httptools.HttpParserUpgrade) as error:
-            cause = error.__context__ if isinstance(error, httptools.HttpParserCallbackError) else None
-            if cause and not isinstance(cause, _Surplus):  # also a KeyboardInterrupt
-                raise cause from None
-            if self._has_body or not self.is_whole:
-                text = "is longer than its length" if self.is_whole else f"is no valid HTTP: {error}"
-                raise BadResponse(f"the response {text}") from None
-            self.is_reusable = False  # some proxies send their page also after HEAD or 204
+            while data and not self.status_code:
+                data = self._read_head(data)
+            if self.is_whole:
+                self.is_reusable &= not data  # some proxies send their page also after HEAD
+            elif self.status_code:
+                self._read_body(data)
+        except (httptools.HttpParserError, httptools.HttpParserUpgrade, zlib.error) as error:
+            raise BadResponse(f"the response is not valid, or has a wrong length: {error}") from None
         if self._framing > _MAX_HEAD:
             raise BadResponse(f"the response has more than {_MAX_HEAD >> 10} KiB of headers")
 
@@ -73,54 +76,52 @@ class Response:
         body, self._body = self._body, io.BytesIO()
         return body.getvalue()
 
-    def end(self) -> None:
-        """Sets `content`, and breaks the cycle with the parser, which would keep the body in memory."""
-        self.content, self._parser = self._body.getvalue() if self.is_whole else b"", None
-        self._body.close()
-
-    def on_message_begin(self) -> None:
-        if self.is_whole:
-            raise _Surplus
-
-    def on_header(self, name: bytes, value: bytes) -> None:
-        if not self.status_code:  # or else it is a trailer
-            self.headers[key := name.decode().lower()] = text = value.decode("latin-1").rstrip()
-            if key == "set-cookie":
-                self.cookies.append(text)
-
-    def on_headers_complete(self) -> None:
+    def _read_head(self, data: bytes) -> bytes:
+        """Returns the bytes behind the head. The parser gets none of them, because it expects a body after HEAD."""
+        head, end, rest = (self.head + data).partition(b"\r\n\r\n")
+        self.head = head + end
+        if not end:
+            return b""
+        self._seen = _Callbacks()
+        self._parser = httptools.HttpResponseParser(self._seen)
+        self._parser.feed_data(self.head)
         if (status := self._parser.get_status_code()) < 200:
-            self.headers, self.cookies = {}, []
-            return
-        self.status_code, self.is_reusable = status, self._parser.should_keep_alive()
-        if not self._has_body or status in (204, 304):
-            self._has_body, self.is_whole = False, True
-            if not self.is_reusable and self._parser.get_http_version() == "1.1":  # the parser misses a length
-                self.is_reusable = "close" not in self.headers.get("connection", "").lower()
-        elif (encoding := self.headers.get("content-encoding", "identity").lower()) == "gzip":
+            self.head = b""
+            return rest
+        names = b"\n".join(self._seen.headers).lower().decode().split("\n")
+        values = b"\n".join(self._seen.headers.values()).decode("latin-1").split("\n")
+        self.status_code, self.headers = status, dict(zip(names, map(str.rstrip, values), strict=True))
+        self.is_whole = not self._has_body or status in (204, 304)
+        stays_open = head.startswith(b"HTTP/1.1") and "close" not in self.headers.get("connection", "").lower()
+        self.is_reusable = stays_open and (self.is_whole or is_framed(self.headers))
+        encoding = self.headers.get("content-encoding", "").lower()
+        if encoding not in ("", "identity") and not self.is_whole and self.headers.get("content-length") != "0":
+            if encoding != "gzip":
+                raise BadResponse(f"the response has the encoding {encoding!r}, which the client has not asked for")
             self._gzip = zlib.decompressobj(zlib.MAX_WBITS | 16)
-        elif encoding not in ("identity", ""):
-            raise BadResponse(f"the response has the Content-Encoding {encoding!r}, which the client has not asked for")
+        return rest
 
-    def on_body(self, part: bytes) -> None:
-        if self.is_whole:
-            raise _Surplus
-        if self._gzip:
-            try:
-                part = self._gzip.decompress(part, self._max_bytes - self._body.tell() + 1)
-            except zlib.error as error:
-                raise BadResponse(f"the response is no valid gzip: {error}") from None
-            if self._gzip.unused_data:
-                raise BadResponse("the response has bytes behind its gzip")
-        self._framing = 0
-        if self._body.tell() + len(part) > self._max_bytes:
-            raise TooLong(f"the response has more than {self._max_bytes >> 20} MiB")
-        self._body.write(part)
+    def _read_body(self, data: bytes) -> None:
+        self._parser.feed_data(data)
+        if len(self._seen.borders) > 2:
+            raise BadResponse("the response has a wrong length: another one follows it")
+        if parts := self._seen.parts:
+            part, room, self._framing = b"".join(parts), self._max_bytes - self._body.tell(), 0
+            parts.clear()
+            if self._gzip:
+                part = self._gzip.decompress(part, room + 1)
+                if self._gzip.unused_data:
+                    raise BadResponse("the response has bytes behind its gzip")
+            if len(part) > room:
+                raise TooLong(f"the response has more than {self._max_bytes >> 20} MiB")
+            self._body.write(part)
+        if len(self._seen.borders) == 2:
+            self._end()
 
-    def on_message_complete(self) -> None:
-        if self._gzip and not self._gzip.eof and self.headers.get("content-length") != "0":
+    def _end(self) -> None:
+        if self._gzip and not self._gzip.eof:
             raise BadResponse("the gzip of the response has no end")
-        self.is_whole = self.status_code > 0
+        self.is_whole, self.content = True, self._body.getvalue()
 
 
 def is_framed(headers: dict[str, str]) -> bool:

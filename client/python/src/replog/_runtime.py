@@ -19,7 +19,7 @@ from collections.abc import AsyncIterator, Awaitable, Callable, Collection, Coro
 from contextlib import suppress
 from typing import Any, Protocol, cast
 
-from ._threads import start_thread
+from ._threads import SpareThreads
 
 _CHUNK = 1 << 16
 _LONGEST_WAIT = 3600
@@ -135,6 +135,9 @@ class _ThreadDialer:
 
 
 class Blocking:
+    def __init__(self) -> None:
+        self._threads = SpareThreads()
+
     def loop(self) -> object:
         return None
 
@@ -172,7 +175,7 @@ class Blocking:
 
     def spawn[*A](self, name: str, work: Callable[[*A], Coroutine[Any, Any, None]], *args: *A) -> Callable[[], object]:
         context = contextvars.copy_context()
-        start_thread(name, lambda: context.run(finish, work(*args)))
+        self._threads.run(name, lambda: context.run(finish, work(*args)))
         return lambda: None
 
 

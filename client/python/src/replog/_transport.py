@@ -11,7 +11,7 @@ from contextlib import contextmanager, suppress
 from typing import Any, Protocol
 from weakref import WeakSet, WeakValueDictionary
 
-from ._connection import Connection, Cookies, EventStream, NoResponse
+from ._connection import Connection, Cookies, EventStream, NoResponse, has_events
 from ._gates import Gates
 from ._producers import Producers
 from ._proxies import proxy_for
@@ -168,7 +168,7 @@ class Transport:
             response = await connection.exchange(request, headers, until)
             return response
         finally:
-            if response and response.has_events:  # the connection stays busy, so that `close` ends it
+            if response and has_events(request, response):  # the connection stays busy, so that `close` ends it
                 response.events = EventStream(connection, response, process.discard)
             elif response and response.is_reusable and connection.socket.is_open():
                 connection.idle_since = time.monotonic()

@@ -196,6 +196,8 @@ async def serve(id, client, call, args, options):
             result = await globals()[call](id, clients[client], *args, **options)
         elif call in ("producer", "send", "flush", "closeProducer"):
             result = await use_producer(id, clients[client], call, *args, **options)
+        elif call == "commit":
+            result = await run(clients[client].commit, [replog.Write(**write) for write in args[0]], **options)
         elif call == "workWithYield":
             result = await run(clients[client].work, *args, generator)
         elif call == "close":

@@ -18,6 +18,7 @@ import io.replog.client.ReplogClient;
 import io.replog.client.StreamClosedException;
 import io.replog.client.UnreachableException;
 import io.replog.client.Worker;
+import io.replog.client.Write;
 import io.replog.it.harness.Json;
 import io.replog.it.harness.PackageDriver;
 import java.io.BufferedReader;
@@ -88,6 +89,9 @@ final class JavaDriver {
       case "append" -> {
         return append(client(call).stream(args.getFirst().text()), args.get(1), options);
       }
+      case "commit" -> {
+        return client(call).commit(args.getFirst().list().stream().map(JavaDriver::write).toList());
+      }
       case "copy" ->
           copy(client(call).stream(args.getFirst().text()), args.get(1).node().getBooleanValue());
       case "work" -> work(call, args.getFirst().text(), args.get(1).text(), options);
@@ -108,6 +112,12 @@ final class JavaDriver {
         value.node().isObject()
             ? Base64.getDecoder().decode(value.text("base64"))
             : quoted(value.text()));
+  }
+
+  private static Write write(Json write) {
+    var options = new NamedStream.AppendOptions(null, write.has("create"), textOrNull(write, "at"));
+    return Write.append(
+        write.text("stream"), options, JSON, quoted(write.strings("append").getFirst()));
   }
 
   /** Reports each job as an event. */

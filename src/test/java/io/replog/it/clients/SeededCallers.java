@@ -310,10 +310,8 @@ final class SeededCallers {
       Json end = client.with(options, "append", stream, value).await();
       String result = resultOf(end);
       results.add(result);
-      // a refusal leaves the doubt about a lost attempt, and Java repeats only an append with a key
-      boolean mayBeUnknown =
-          setting.hasFaults
-              && (!expected.equals(List.of(SUCCESS)) || (isJava && !options.containsKey("key")));
+      // a refusal leaves the doubt about a lost attempt
+      boolean mayBeUnknown = setting.hasFaults && !expected.equals(List.of(SUCCESS));
       if (!(mayBeUnknown && result.equals(UNKNOWN))) {
         assertThat(result)
             .as("%s: the append of %s to %s with %s: %s", description, value, stream, options, end)

@@ -134,6 +134,37 @@ class SharedRequestsIT {
         .containsOnly(Fate.values());
   }
 
+  @ParameterizedTest
+  @FieldSource(LIBRARIES)
+  void chainedCommitsAndDeletedStreamsDoubleNoWriteAndATakeoverFailsNoCreation(String library)
+      throws Exception {
+    TestNode master = cluster.awaitActive();
+    var sellers = new SeededSellers(master.api(), newPrefix(), SEED);
+    Function<RawRequest, Fate> fates = seededFaults();
+    Function<RawRequest, Fate> faults =
+        request -> {
+          sellers.onRequest(request);
+          return fates.apply(request);
+        };
+    try (SteeredRelay first = relayTo(master, faults);
+        SteeredRelay second = relayTo(cluster.otherMaster(master), faults)) {
+      sellers.run(
+          connect(library, first.url() + "," + second.url(), SHOP, true),
+          () -> {
+            master.process().kill();
+            return cluster.awaitActive().api();
+          });
+      List.of(first, second).forEach(SteeredRelay::forwardLateRequests);
+      sellers.check();
+    } finally {
+      if (!master.process().isAlive()) {
+        master.start();
+      }
+      cluster.awaitWhole();
+    }
+    assertThat(seen).as("repetitions in doubt").anyMatch(one -> one.shares("callAgeMs"));
+  }
+
   @Test
   void eachLibraryWorksThroughAStandby() throws Exception {
     try (SteeredRelay relay = relayToStandby()) {

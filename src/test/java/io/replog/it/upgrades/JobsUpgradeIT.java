@@ -1,6 +1,7 @@
 package io.replog.it.upgrades;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.replog.client.Claim.Result;
 import io.replog.client.ClientException;
@@ -68,19 +69,27 @@ class JobsUpgradeIT {
     jobs.work(prefix + "failing", LONG_PAUSE, 1, _ -> Result.FAILED);
     jobs.hold(prefix + "parked", 1, Wait.park("no item"));
     jobs.hold(prefix + "timer", 1, Wait.delay(DAY));
-    for (String job : List.of("failing:failing:1", "parked:parked:1", "timer:deferred:0")) {
+    jobs.create(prefix + "crashed");
+    String claim = "/v1/claims/r?lease=1000&prefix=" + prefix + "crashed";
+    cluster.awaitActive().api().post(claim, "").expect(200);
+    await()
+        .atMost(TestNode.TO_LOAD)
+        .until(() -> jobs.held(prefix).contains(prefix + "crashed:failing:1"));
+    for (String job :
+        List.of("crashed:failing:1", "failing:failing:1", "parked:parked:1", "timer:deferred:0")) {
       held.add(prefix + job);
     }
   }
 
-  /** Only the failing job keeps its attempts. */
+  /** Only the failing and the crashed job keep their attempts. */
   private void retryAndFinish(String prefix) throws ClientException {
     String url = "--url=" + cluster.awaitActive().url();
     assertThat(release.run("pool", "retry", prefix, "--reader=r", url)).contains("in 2 streams");
     assertThat(jobs().replog(0, "pool retry " + prefix + "timer --reader r"))
         .contains("in 1 stream");
-    assertThat(jobs().finish(prefix, 3))
-        .containsExactlyInAnyOrder(prefix + "failing:2", prefix + "parked:1", prefix + "timer:1");
+    assertThat(jobs().finish(prefix, 4))
+        .containsExactlyInAnyOrder(
+            prefix + "crashed:2", prefix + "failing:2", prefix + "parked:1", prefix + "timer:1");
     held.removeIf(job -> job.startsWith(prefix));
     done.addAll(List.of(prefix + "failing", prefix + "parked", prefix + "timer"));
   }

@@ -1316,7 +1316,7 @@
                   <excludedScopes>test,provided,system</excludedScopes>
                   <failOnMissing>true</failOnMissing>
                   <failOnBlacklist>true</failOnBlacklist>
-                  <includedLicenses>Apache License, Version 2.0|Apache License 2.0|Apache 2.0|Apache-2.0|The Apache License, Version 2.0|The Apache Software License, Version 2.0|The Apache Software License, version 2.0|MIT|MIT-0|The MIT License|BSD-2-Clause|BSD-3-Clause|The BSD License|Bouncy Castle Licence|Public Domain, per Creative Commons CC0|EPL 2.0|EPL-2.0|Eclipse Public License - v 2.0|CDDL + GPLv2 with classpath exception|GPL2 w/ CPE|GNU Lesser General Public License</includedLicenses>
+                  <includedLicenses>Apache License, Version 2.0|Apache License 2.0|Apache 2.0|Apache-2.0|The Apache License, Version 2.0|The Apache Software License, Version 2.0|The Apache Software License, version 2.0|MIT|MIT License|MIT-0|The MIT License|BSD-2-Clause|BSD-3-Clause|The BSD License|Bouncy Castle Licence|Public Domain, per Creative Commons CC0|EPL 2.0|EPL-2.0|Eclipse Public License - v 2.0|CDDL + GPLv2 with classpath exception|GPL2 w/ CPE|GNU Lesser General Public License</includedLicenses>
                 </configuration>
               </execution>
             </executions>

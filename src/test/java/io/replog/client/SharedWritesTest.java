@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -24,6 +25,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -264,7 +266,7 @@ class SharedWritesTest {
                   .toList();
             });
     List<WriteLane.Attempt> attempts = new ArrayList<>();
-    for (int i = 0; i < CALLERS; i++) {
+    for (int i = 0; i < 20; i++) {
       attempts.add(lane.enter(("" + i).getBytes(UTF_8)));
     }
 
@@ -273,7 +275,26 @@ class SharedWritesTest {
     for (WriteLane.Attempt attempt : attempts) {
       attempt.await();
     }
-    assertThat(sent).isNotEmpty().doesNotContain("" + (CALLERS - 1));
+    assertThat(sent).contains("18").doesNotContain("19");
+  }
+
+  @Test
+  void writesLeaveWhenAsManyWaitAsAreUnderWayOrARequestIsFull() throws Exception {
+    List<Integer> sizes = new CopyOnWriteArrayList<>();
+    var lane =
+        new WriteLane(
+            writes -> {
+              sizes.add(writes.size());
+              return Collections.nCopies(writes.size(), new WriteLane.Outcome.Alone());
+            });
+    List<WriteLane.Attempt> attempts = Stream.generate(() -> lane.enter(VALUE)).limit(400).toList();
+
+    for (WriteLane.Attempt attempt : attempts) {
+      attempt.await();
+    }
+
+    // the first two have left alone, and the last 16 after their longest wait
+    assertThat(sizes).containsExactlyInAnyOrder(2, 4, 8, 16, 32, 64, 128, 128, 16);
   }
 
   private String append(String stream) throws ClientException {

@@ -7,8 +7,6 @@ import static java.util.concurrent.TimeUnit.NANOSECONDS;
 import io.replog.client.Claim.Result;
 import io.replog.client.WorkerThread.Stop;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
 import java.util.Set;
 import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
@@ -160,20 +158,22 @@ final class Job {
   }
 
   private Result handle(Claim claim, Lease lease, Finish finish) throws ClientException {
-    List<Future<?>> tasks = new ArrayList<>();
+    var renewals = new Renewals(lease, finish);
+    Duration limit = options.timeLimit();
+    Future<?> late =
+        limit == null
+            ? null
+            : timers.schedule(
+                () ->
+                    stop(
+                        lease,
+                        Stop.TIME_LIMIT,
+                        "attempt "
+                            + claim.attempt()
+                            + " has reached the time limit, and is stopped"),
+                NANOSECONDS.convert(limit),
+                NANOSECONDS);
     try {
-      long third = options.claims().lease().toNanos() / 3;
-      AtomicBoolean hasWarned = new AtomicBoolean();
-      tasks.add(
-          timers.scheduleWithFixedDelay(
-              () -> renew(lease, finish, hasWarned), third, third, NANOSECONDS));
-      Duration limit = options.timeLimit();
-      if (limit != null) {
-        String why = "attempt " + claim.attempt() + " has reached the time limit, and is stopped";
-        tasks.add(
-            timers.schedule(
-                () -> stop(lease, Stop.TIME_LIMIT, why), NANOSECONDS.convert(limit), NANOSECONDS));
-      }
       return requireNonNull(
           ScopedValue.where(Finish.OF_HANDLER, finish).call(() -> handler.handle(claim)));
     } catch (Wait wait) {
@@ -183,7 +183,37 @@ final class Job {
       throw wait;
     } finally {
       thread.beginReport();
-      tasks.forEach(task -> task.cancel(true));
+      renewals.end();
+      if (late != null) {
+        late.cancel(true);
+      }
+    }
+  }
+
+  /** Renews a lease after each third of it. Most jobs end before that, and so wake no timer. */
+  private final class Renewals {
+    private final Duration third = Duration.ofNanos(options.claims().lease().toNanos() / 3);
+    private final Alarm first;
+    private @Nullable Future<?> task;
+    private boolean hasEnded;
+
+    Renewals(Lease lease, Finish finish) {
+      var hasWarned = new AtomicBoolean();
+      first = Alarm.after(third, () -> begin(() -> renew(lease, finish, hasWarned)));
+    }
+
+    private synchronized void begin(Runnable renewal) {
+      if (!hasEnded) {
+        task = timers.scheduleWithFixedDelay(renewal, 0, third.toNanos(), NANOSECONDS);
+      }
+    }
+
+    synchronized void end() {
+      hasEnded = true;
+      first.cancel();
+      if (task != null) {
+        task.cancel(true);
+      }
     }
   }
 

@@ -181,17 +181,21 @@ record Json(Map<?, ?> members) {
 
   /** Returns the objects of an array. Returns an empty list if the member is not an array. */
   List<Json> objects(String name) {
-    return items(name, Map.class).stream().map(Json::new).toList();
+    List<Json> objects = new ArrayList<>();
+    if (members.get(name) instanceof List<?> items) {
+      for (Object item : items) {
+        if (item instanceof Map<?, ?> object) {
+          objects.add(new Json(object));
+        }
+      }
+    }
+    return objects;
   }
 
   /** Returns the texts of an array. Returns an empty list if the member is not an array. */
   List<String> texts(String name) {
-    return items(name, String.class);
-  }
-
-  private <T> List<T> items(String name, Class<T> type) {
     return members.get(name) instanceof List<?> items
-        ? items.stream().filter(type::isInstance).map(type::cast).toList()
+        ? items.stream().filter(String.class::isInstance).map(String.class::cast).toList()
         : List.of();
   }
 

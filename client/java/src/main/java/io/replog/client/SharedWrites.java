@@ -89,7 +89,7 @@ final class SharedWrites {
     if (!isEnabled || isRefused() || Thread.currentThread().isInterrupted()) {
       return alone.sendTo(node);
     }
-    WriteLane.Attempt attempt = lane.enterIfIdle();
+    WriteLane.Attempt attempt = lane.enterAlone();
     if (attempt == null) {
       byte[] write = Json.write(members).getBytes(UTF_8);
       if (write.length > MAX_WRITE_BYTES) {

@@ -6,24 +6,38 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides which attempts of concurrent writes share a request. An attempt at an idle lane leaves at
- * once. Otherwise two requests take turns, each with about half of the calls, so that the callers
- * of one work while the node serves the other. Thread-safe.
+ * Decides which attempts of concurrent writes share a request. The waiting writes leave together as
+ * soon as they are at least as many as the writes under way. A write is under way until its caller
+ * has taken the result, so the callers that return first wait for the others. Thread-safe.
  */
 final class WriteLane {
-  /** A request that takes longer holds back no other. */
-  private static final Duration HANG = Duration.ofMillis(100);
+  /** Once a write has waited this long, the writes under way count no more. */
+  private static final Duration MAX_WAIT = Duration.ofMillis(50);
 
-  /** Leaves room for the brackets of a body of 64 KiB. */
+  /** A full request leaves at once. This leaves room for the brackets of a body of 64 KiB. */
   private static final int MAX_BYTES = (64 << 10) - 16;
 
-  private static final int MAX_WRITES = 1000;
+  private static final int MAX_WRITES = 128;
+
+  private static final byte[] NO_JSON = {};
+
+  /** On a caller's thread, an interrupt of that caller would end a request for all. */
+  private static final ExecutorService SENDERS =
+      Executors.newCachedThreadPool(
+          Thread.ofPlatform()
+              .daemon()
+              .inheritInheritableThreadLocals(false)
+              .name("replog-writes")
+              .factory());
 
   /** What became of an attempt. */
   sealed interface Outcome {
@@ -39,8 +53,11 @@ final class WriteLane {
 
   private final Function<List<byte[]>, List<Outcome>> sender;
   private final ArrayDeque<Attempt> waiting = new ArrayDeque<>();
-  private final List<Batch> underWay = new ArrayList<>();
   private int waitingBytes;
+  private int underWay;
+
+  /** Rises when the writes under way stop counting. */
+  private long round;
 
   /**
    * @param sender sends several writes in one request, and returns an outcome for each
@@ -63,8 +80,8 @@ final class WriteLane {
   }
 
   /** Like {@link #enter} for an attempt that goes alone at once, and so needs no JSON. Or null. */
-  synchronized @Nullable Attempt enterIfIdle() {
-    return waiting.isEmpty() && underWay.isEmpty() ? enter(new byte[0]) : null;
+  synchronized @Nullable Attempt enterAlone() {
+    return waiting.isEmpty() && underWay <= 1 ? enter(NO_JSON) : null;
   }
 
   /** One write of one caller. */
@@ -80,12 +97,11 @@ final class WriteLane {
 
     Outcome await() throws InterruptedException {
       try {
-        while (true) {
-          try {
-            return outcome.get(HANG.toNanos(), TimeUnit.NANOSECONDS);
-          } catch (TimeoutException e) {
-            dispatch();
-          }
+        try {
+          return outcome.get(MAX_WAIT.toNanos(), TimeUnit.NANOSECONDS);
+        } catch (TimeoutException e) {
+          stopWaiting();
+          return outcome.get();
         }
       } catch (ExecutionException e) {
         throw new IllegalStateException("a shared request has failed", e.getCause());
@@ -100,15 +116,25 @@ final class WriteLane {
           if (batch == null) {
             waiting.remove(this);
             waitingBytes -= bytes();
-          } else if (--batch.callers == 0) {
-            underWay.remove(batch);
-            if (batch.thread != null && !outcome.isDone()) {
-              batch.thread.interrupt(); // nobody waits for the response, so close the connection
+          } else {
+            underWay -= batch.round == round ? 1 : 0;
+            if (--batch.callers == 0 && batch.request != null && !outcome.isDone()) {
+              batch.request.cancel(true); // nobody waits for the response, so close the connection
             }
           }
           dispatch();
         }
         return batch != null;
+      }
+    }
+
+    private void stopWaiting() {
+      synchronized (WriteLane.this) {
+        if (batch == null) {
+          round++;
+          underWay = 0;
+          dispatch();
+        }
       }
     }
 
@@ -118,38 +144,22 @@ final class WriteLane {
     }
   }
 
-  /**
-   * The attempts of one request. It counts as under way until its last caller has left. Otherwise
-   * the first caller to return with its next write would find the lane idle, and go alone.
-   */
+  /** The attempts of one request. */
   private static final class Batch {
-    /** When the request has left, or its response has arrived. */
-    private long sinceNanos = System.nanoTime();
-
+    private long round;
     private int callers;
-    private @Nullable Thread thread;
+    private @Nullable Future<?> request;
   }
 
   /** Starts the requests that are due. */
-  private synchronized void dispatch() {
-    while (!waiting.isEmpty()) {
-      long now = System.nanoTime();
-      underWay.removeIf(batch -> now - batch.sinceNanos >= HANG.toNanos());
-      int callers = 0;
-      for (Batch batch : underWay) {
-        callers += batch.callers;
-      }
-      if (waitingBytes >= MAX_BYTES || waiting.size() >= MAX_WRITES) {
-        start(MAX_WRITES);
-      } else if (underWay.size() < 2 && waiting.size() + 1 >= callers) {
-        start(Math.min(MAX_WRITES, Math.ceilDiv(waiting.size() + callers, 2)));
-      } else {
-        return;
-      }
+  private void dispatch() {
+    while (!waiting.isEmpty()
+        && (waiting.size() >= Math.min(underWay, MAX_WRITES) || waitingBytes >= MAX_BYTES)) {
+      start();
     }
   }
 
-  private void start(int maxWrites) {
+  private void start() {
     var batch = new Batch();
     List<Attempt> attempts = new ArrayList<>();
     int bytes = 0;
@@ -158,37 +168,32 @@ final class WriteLane {
       attempt.batch = batch;
       attempts.add(attempt);
       bytes += attempt.bytes();
-    } while (attempts.size() < maxWrites
-        && !waiting.isEmpty()
-        && bytes + waiting.element().bytes() <= MAX_BYTES);
+    } while (!waiting.isEmpty() && bytes + waiting.element().bytes() <= MAX_BYTES);
     waitingBytes -= bytes;
+    underWay += attempts.size();
+    batch.round = round;
     batch.callers = attempts.size();
-    underWay.add(batch);
     if (attempts.size() == 1) {
       attempts.getFirst().outcome.complete(new Outcome.Alone());
     } else {
-      // on a caller's thread, an interrupt of that caller would end the request for all
-      batch.thread = Thread.ofVirtual().name("replog-writes").start(() -> send(batch, attempts));
+      try {
+        batch.request = SENDERS.submit(() -> send(attempts));
+      } catch (OutOfMemoryError noThread) {
+        attempts.forEach(one -> one.outcome.complete(new Outcome.Alone()));
+      }
     }
   }
 
-  private void send(Batch batch, List<Attempt> attempts) {
+  private void send(List<Attempt> attempts) {
     try {
-      List<Outcome> outcomes = sender.apply(attempts.stream().map(one -> one.write).toList());
-      onResponse(batch);
+      List<byte[]> writes = new ArrayList<>(attempts.size());
+      attempts.forEach(one -> writes.add(one.write));
+      List<Outcome> outcomes = sender.apply(writes);
       for (int i = 0; i < attempts.size(); i++) {
         attempts.get(i).outcome.complete(outcomes.get(i));
       }
     } catch (RuntimeException | Error e) {
       attempts.forEach(one -> one.outcome.completeExceptionally(e));
-    }
-  }
-
-  /** Counts a slow request as under way again, so that its callers return together. */
-  private synchronized void onResponse(Batch batch) {
-    batch.sinceNanos = System.nanoTime();
-    if (batch.callers > 0 && !underWay.contains(batch)) {
-      underWay.add(batch);
     }
   }
 }

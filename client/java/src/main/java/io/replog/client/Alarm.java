@@ -39,8 +39,9 @@ final class Alarm {
   }
 
   /**
+   * Moves the alarm. Returns false if it has rung, or is cancelled.
+   *
    * @param time from now on; null to suspend the alarm
-   * @return false if the alarm has rung, or is cancelled
    */
   boolean set(@Nullable Duration time) {
     long due =

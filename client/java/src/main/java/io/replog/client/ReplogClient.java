@@ -38,7 +38,6 @@ import org.jspecify.annotations.Nullable;
  * <p>This class is thread-safe.
  */
 public final class ReplogClient implements AutoCloseable {
-  private static final String JSON = "application/json";
 
   private final CurrentCredentials credentials;
   private final Membership membership;
@@ -468,7 +467,7 @@ public final class ReplogClient implements AutoCloseable {
       Transport node, Request request, Append append, @Nullable Duration timeout)
       throws ClientException {
     if (append.keyFitsHeader()) {
-      request.header("Idempotency-Key", append.key());
+      request.header("Idempotency-Key", Objects.requireNonNull(append.key()));
     }
     Response response =
         node.send(request, timeout == null ? null : timeout.plus(limits.beyondTimeout()));

@@ -99,7 +99,7 @@ export class Appends {
     if (isWorkerd) this.#sweep();
     const queue = this.#queues.get(name) ?? new Queue(1);
     this.#queues.set(name, queue);
-    const { outage, leave } = await queue.enter(signal, onPassed);
+    const { outage, leave } = await queue.enter(signal, onPassed); // also without a wait, so that a producer's batch gets its first value before it leaves
     try {
       return await write({ stream: name, lane: "writes", turn: { queue, outage }, isWrite: true, doubt: {}, signal });
     } finally {

@@ -36,7 +36,7 @@ export interface MessageOptions extends CallOptions {
  * The client of one cluster. The writes to one stream run in the order of their calls, also without await.
  *
  * A client has at most 64 open requests each for reads, for writes to streams and for {@link appendMessage}. Further calls wait in order.
- * Followers and workers never wait behind these calls.
+ * Followers and workers never wait behind these calls. The client refuses a response of more than 64 MiB.
  */
 export class Client {
   /** Shows the pools of workers, and repairs work that is stuck. */

@@ -1,15 +1,16 @@
 // Sends a request to the nodes: which failure is repeated, at which node, and after which pause.
 import { NO_STORE, endsPrerendering } from "./caches.js";
+import { dispatch, globalDispatcher } from "./dispatch.js";
 import { LoggedOutError, OutcomeUnknownError, ReplogError, TokenError, UnavailableError, isOfNode, isRefusal, named, textOf } from "./errors.js";
-import { EVENTS_TYPE } from "./events.js";
+import { type Exchange, LONGEST_RESPONSE } from "./exchange.js";
+import { fetchAnswer } from "./fetching.js";
 import { CLUSTER_HEADER, Membership } from "./membership.js";
 import { type ClientOptions, tokenOf, urlsOf, warnOf } from "./options.js";
 import { Outages } from "./outages.js";
-import { type Answer, type Failure, absence, forStream, outcomeOf } from "./outcomes.js";
+import { type Answer, type Failure, absence, forStream, outcomeOf, tooLong } from "./outcomes.js";
 import { type Outage, Queue } from "./queue.js";
 import { Resends, type Write } from "./resends.js";
 import { type Seat, type SharedRequest, Sharing } from "./sharing.js";
-import { Silence, chunksOf } from "./silence.js";
 import { Tokens } from "./tokens.js";
 import { type Bytes, JSON_TYPE } from "./values.js";
 import { onAbort, sleep, stopwatch, until } from "./waits.js";
@@ -43,7 +44,7 @@ export interface Call {
   bodyAfter?: (error: ReplogError) => string;
   /** Returns what differs in an attempt that follows one that may have succeeded, from the age of that one. Such an attempt goes alone. */
   inDoubt?: (ageMs: number) => Pick<Call, "headers" | "body">;
-  /** The client drops a longer body, and sets `isTooLong`. */
+  /** The client drops a longer body, and sets `isTooLong`. Without this limit, a body beyond 64 MiB is an error. */
   mostBytes?: number;
   /** The longest silence. */
   timeoutMs?: number;
@@ -62,19 +63,35 @@ export interface Call {
 }
 
 /** What one attempt needs. */
-interface Attempt<T> extends Call {
+interface Attempt<T> extends Pick<Call, "headers" | "body"> {
   method: string;
   path: string;
+  call: Call;
   /** Throws if the response is not a node's, or not whole. */
   parse: (answer: Answer) => T;
 }
 
-/** One call on its way. */
-interface Request<T> extends Attempt<T> {
+/** One call on its way. It has its own copy of the members that change between attempts. */
+interface Request<T> extends Attempt<T>, Pick<Call, "asShared"> {
+  isInDoubt: boolean;
   patienceMs: number;
   /** When the patience has begun. */
   began: number;
   mishaps: number;
+}
+
+/** A call's way through the nodes, from its first failure on. */
+interface Route {
+  urls: string[];
+  /** The index of the next URL. */
+  node: number;
+  /** When each node's Retry-After ends. */
+  ready: number[];
+  untrustedSince: number[];
+  failures: number;
+  hasRenewed: boolean;
+  /** The error with which the call would end. */
+  cause?: ReplogError;
 }
 
 /** What has become of one request. */
@@ -102,7 +119,7 @@ export class Cluster {
   readonly patienceMs: number;
   /** In the order in which the next call tries them. */
   #urls: string[];
-  readonly #fetch: NonNullable<ClientOptions["fetch"]>;
+  readonly #fetch: ClientOptions["fetch"];
   readonly #lanes = { reads: new Queue(REQUESTS_IN_A_LANE), writes: new Queue(REQUESTS_IN_A_LANE), messages: new Queue(REQUESTS_IN_A_LANE) };
   readonly #resends = new Resends();
   readonly #outages = new Outages((text) => this.warn(text));
@@ -121,8 +138,7 @@ export class Cluster {
     const { shareRequests = !options.fetch } = options;
     if (typeof shareRequests !== "boolean") throw new TypeError(`shareRequests must be true or false, not ${textOf(shareRequests)}`);
     this.#sharing = shareRequests ? new Sharing() : undefined;
-    const { fetch: send = (url, init) => fetch(url, init) } = options;
-    this.#fetch = (url, init) => send(url, init); // a browser's fetch refuses to be called as a method
+    this.#fetch = options.fetch;
   }
 
   get url(): string {
@@ -139,61 +155,65 @@ export class Cluster {
     return write(end.signal).finally(() => (clearTimeout(timer), forget()));
   }
 
-  /** Returns what `parse` makes of the first response with a status of 2xx. */
+  /** Returns what `parse` makes of the first response with a status of 2xx. Every call's requests pass here. */
   async send<T>(method: string, path: string, call: Call, parse: (answer: Answer) => T): Promise<T> {
-    const request = { ...call, method, path, parse, patienceMs: call.patienceMs ?? this.patienceMs, began: Infinity, mishaps: 0 };
+    const { headers, body, asShared, isInDoubt = false, patienceMs = this.patienceMs, stream, turn } = call;
+    const request: Request<T> = { method, path, call, parse, headers, body, asShared, isInDoubt, patienceMs, began: Infinity, mishaps: 0 };
     try {
-      inherit(request, call.turn?.outage);
-      if (call.turn) call.turn.outage = undefined;
-      return await this.#repeat(request);
-    } catch (cause) {
-      if (!request.isInDoubt) throw cause;
-      const isOwn = cause instanceof ReplogError && cause.stream === call.stream;
-      const text = isOwn ? cause.message : named(call.stream, textOf(cause));
-      throw new OutcomeUnknownError(`the outcome is unknown: ${text}`, isOwn ? cause.problem : undefined, call.stream, { cause });
-    }
-  }
-
-  async #repeat<T>(request: Request<T>): Promise<T> {
-    const urls = this.#urls;
-    const ready = urls.map(() => 0); // when each node's Retry-After ends
-    const untrustedSince = urls.map(() => Infinity);
-    let [node, failures, hasRenewed] = [0, 0, false];
-    let cause: ReplogError | undefined;
-    for (;;) {
-      const [url = "", token] = [urls[node], await this.#token(request)];
-      const result = await this.#attemptInLane(url, request, token);
-      if (!result) continue;
-      if ("value" in result) {
+      inherit(request, turn?.outage);
+      if (turn) turn.outage = undefined;
+      for (let route: Route | undefined; ; ) {
+        const urls = route?.urls ?? this.#urls;
+        const url = urls[route?.node ?? 0] ?? "";
+        let token = this.tokens.known;
+        if (token === null) token = await this.#token(request);
+        const result = await this.#attemptInLane(url, request, token);
+        if (!result) continue;
+        if ("error" in result) {
+          route ??= { urls, node: 0, ready: urls.map(() => 0), untrustedSince: urls.map(() => Infinity), failures: 0, hasRenewed: false };
+          await this.#recover(request, route, result, url, token);
+          continue;
+        }
         if (url !== this.url) this.#putFirst(url);
-        [this.#hasReachedNode, this.#hasBeenServed] = [true, true];
+        this.#hasReachedNode = this.#hasBeenServed = true;
         this.#outages.end();
         return result.value;
       }
-      if (result.isBarred) throw result.error;
-      hasRenewed = result.error.status === 401 && !hasRenewed && this.tokens.forget(token);
-      if (hasRenewed) continue;
-      const now = performance.now();
-      const began = (request.began = Math.min(request.began, now));
-      request.body = request.bodyAfter?.(result.error) ?? request.body;
-      this.#hasReachedNode ||= result.wasSent;
-      if (result.wasSent || result.isUntrusted || !cause?.status) cause = result.error; // a refusal says more than another node's absence
-      // A runtime reads its authorities once, so only a restart helps. Even a follower or a worker ends.
-      const since = (untrustedSince[node] = result.isUntrusted ? Math.min(untrustedSince[node] ?? now, now) : Infinity);
-      if (request.patienceMs === Infinity && now - since >= Math.max(this.patienceMs, 1000)) throw result.error;
-      ready[node] = now + (result.retryAfterMs ?? 0);
-      node = nextNode(node, ready, now);
-      const resume = Math.max(ready[node] ?? 0, now + Math.min(10 * 2 ** failures++, 500));
-      const isTransient = this.#isTransient(result, request, failures);
-      if (!isTransient && this.#isMishap(result) && (await outlast(request, result.error))) continue;
-      if (!isTransient || Math.max(now - began, request.doubt?.elapsedMs?.() ?? 0) + resume - now >= request.patienceMs) {
-        if (result.error instanceof UnavailableError) this.#putLast(url); // a call without patience would never get past this node
-        throw cause;
-      }
-      if (now - began >= 1000) this.#outages.note(result.error, now);
-      if (now - began >= 1000 && request.takesTurns && cause.status === 503) throw cause;
-      if (!(await pause(request, resume))) throw cause;
+    } catch (cause) {
+      if (!request.isInDoubt) throw cause;
+      const isOwn = cause instanceof ReplogError && cause.stream === stream;
+      const text = isOwn ? cause.message : named(stream, textOf(cause));
+      throw new OutcomeUnknownError(`the outcome is unknown: ${text}`, isOwn ? cause.problem : undefined, stream, { cause });
     }
+  }
+
+  /** Chooses the next node after a failed attempt, and pauses. Throws if the call must end. */
+  async #recover(request: Request<unknown>, route: Route, failure: Failure, url: string, token: string | undefined): Promise<void> {
+    const [{ call }, { error }, { ready, untrustedSince, node }] = [request, failure, route];
+    if (failure.isBarred) throw error;
+    route.hasRenewed = error.status === 401 && !route.hasRenewed && this.tokens.forget(token);
+    if (route.hasRenewed) return;
+    const now = performance.now();
+    const began = (request.began = Math.min(request.began, now));
+    request.body = call.bodyAfter?.(error) ?? request.body;
+    this.#hasReachedNode ||= failure.wasSent;
+    // a refusal says more than another node's absence
+    const cause = (route.cause = failure.wasSent || failure.isUntrusted || !route.cause?.status ? error : route.cause);
+    // A runtime reads its authorities once, so only a restart helps. Even a follower or a worker ends.
+    const since = (untrustedSince[node] = failure.isUntrusted ? Math.min(untrustedSince[node] ?? now, now) : Infinity);
+    if (request.patienceMs === Infinity && now - since >= Math.max(this.patienceMs, 1000)) throw error;
+    ready[node] = now + (failure.retryAfterMs ?? 0);
+    route.node = nextNode(node, ready, now);
+    const resume = Math.max(ready[route.node] ?? 0, now + Math.min(10 * 2 ** route.failures++, 500));
+    const isTransient = this.#isTransient(failure, request, route.failures);
+    if (!isTransient && this.#isMishap(failure) && (await outlast(request, error))) return;
+    if (!isTransient || Math.max(now - began, call.doubt?.elapsedMs?.() ?? 0) + resume - now >= request.patienceMs) {
+      if (error instanceof UnavailableError) this.#putLast(url); // a call without patience would never get past this node
+      throw cause;
+    }
+    if (now - began >= 1000) this.#outages.note(error, now);
+    if (now - began >= 1000 && call.takesTurns && cause.status === 503) throw cause;
+    if (!(await pause(call, resume))) throw cause;
   }
 
   #putFirst(url: string): void {
@@ -204,12 +224,12 @@ export class Cluster {
     this.#urls = [...this.#urls].sort((one, other) => Number(one === url) - Number(other === url));
   }
 
-  #isTransient({ error, wasSent, isUnknown }: Failure, call: Call, failures: number): boolean {
+  #isTransient({ error, wasSent, isUnknown }: Failure, { call, patienceMs }: Request<unknown>, failures: number): boolean {
     if (!wasSent) return this.#hasReachedNode || call.waitsForFirstNode === true || failures < this.#urls.length; // a wrong URL fails at once
     if (isUnknown && call.isRepeatable === false) return false;
     if (error.problem?.afterGap !== undefined) return false; // the archive has lost these entries
     if (error.status === 421) return this.#urls.length > 1;
-    return error instanceof UnavailableError || (error.status === 500 && call.patienceMs === Infinity);
+    return error instanceof UnavailableError || (error.status === 500 && patienceMs === Infinity);
   }
 
   /** The next token may be valid, and a URL that has once led to the master may do so again. A 403 is somebody's decision. */
@@ -219,46 +239,49 @@ export class Cluster {
   }
 
   async #token(request: Request<unknown>): Promise<string | undefined> {
+    const { signal, stream, onMishap } = request.call;
     for (;;) {
       try {
-        return await this.tokens.get(request.signal);
+        return await this.tokens.get(signal);
       } catch (cause) {
-        if (request.signal?.aborted || cause instanceof LoggedOutError || !this.tokens.isRenewable) throw cause;
-        const error = new TokenError(named(request.stream, `no token: ${textOf(cause)}`), undefined, request.stream, { cause });
+        if (signal?.aborted || cause instanceof LoggedOutError || !this.tokens.isRenewable) throw cause;
+        const error = new TokenError(named(stream, `no token: ${textOf(cause)}`), undefined, stream, { cause });
         // another client's NotFoundError, for example, says nothing about this call
-        if (!(await outlast(request, error))) throw cause instanceof ReplogError || request.onMishap ? error : cause;
+        if (!(await outlast(request, error))) throw cause instanceof ReplogError || onMishap ? error : cause;
       }
     }
   }
 
   /** Returns nothing if a shared request has stored nothing, and the attempt must go alone. */
   async #attemptInLane<T>(url: string, request: Request<T>, token: string | undefined): Promise<{ value: T } | Failure | undefined> {
-    const { signal } = request;
-    const inDoubt = request.isInDoubt ? request.inDoubt : undefined;
+    const { call } = request;
+    const { signal, stream, doubt, isWrite = false } = call;
+    const inDoubt = request.isInDoubt ? call.inDoubt : undefined;
     const asShared = inDoubt ? undefined : request.asShared;
-    const lane = request.lane && this.#lanes[request.lane];
-    const place: Seat<SharedResponse> | undefined = await (asShared && this.#sharing?.isOpen(url) ? this.#sharing.enter(url, token, lane, asShared, signal) : lane?.enter(signal));
+    const lane = call.lane && this.#lanes[call.lane];
+    const entry = asShared && this.#sharing?.isOpen(url) ? this.#sharing.enter(url, token, lane, asShared, signal) : lane?.enter(signal);
+    const place: Seat<SharedResponse> | undefined = entry && "then" in entry ? await entry : entry;
     try {
       inherit(request, place?.outage);
+      const ageMs = doubt?.elapsedMs?.();
       // a token or a lane may have taken the time
-      if ((request.doubt?.elapsedMs?.() ?? -Infinity) >= request.patienceMs) throw new UnavailableError(named(request.stream, "the patience has ended"), undefined, request.stream);
-      if (inDoubt) Object.assign(request, inDoubt(Math.ceil(request.doubt?.elapsedMs?.() ?? 0)));
-      const elapsedMs = stopwatch(request.isWrite === true);
+      if (ageMs !== undefined && ageMs >= request.patienceMs) throw new UnavailableError(named(stream, "the patience has ended"), undefined, stream);
+      if (inDoubt) Object.assign(request, inDoubt(Math.ceil(ageMs ?? 0)));
+      const elapsedMs = stopwatch(isWrite);
       const sent = await (asShared && place?.shared ? this.#attemptShared(url, request, token, place.shared, asShared) : this.#attempt(url, request, token));
       if (!sent) return undefined;
       const { result, write } = sent;
-      if (write && request.isWrite) {
-        if (request.doubt) request.doubt.mayBeResent = this.#resends.mayResend(write);
-        if ("error" in result) request.isInDoubt ||= this.#resends.mayHideAttempt(write, result);
+      const failure = "error" in result ? result : undefined;
+      const isUnavailable = failure?.error instanceof UnavailableError;
+      if (write) this.#resends.note(url, !isUnavailable);
+      if (write && doubt && isWrite) doubt.mayBeResent = this.#resends.mayResend(write);
+      if (failure) {
+        request.isInDoubt ||= isWrite && (failure.isUnknown || (write !== undefined && this.#resends.mayHideAttempt(write, failure)));
+        if (request.isInDoubt && doubt) doubt.elapsedMs ??= elapsedMs;
+        signal?.throwIfAborted();
       }
-      if (write) this.#resends.note(url, !("error" in result && result.error instanceof UnavailableError));
-      if ("error" in result) {
-        request.isInDoubt ||= request.isWrite && result.isUnknown;
-        if (request.isInDoubt && request.doubt) request.doubt.elapsedMs ??= elapsedMs;
-        request.signal?.throwIfAborted();
-      }
-      for (const queue of [lane, request.turn?.queue]) {
-        if ("error" in result && result.error instanceof UnavailableError) queue?.noteFailure(result.error.message, elapsedMs() >= SLOW_MS);
+      for (const queue of [lane, call.turn?.queue]) {
+        if (isUnavailable) queue?.noteFailure(failure.error.message, elapsedMs() >= SLOW_MS);
         else queue?.noteAnswer();
       }
       return result;
@@ -269,7 +292,7 @@ export class Cluster {
 
   /** A signal ends only this attempt's wait. The request goes on for the others. */
   async #attemptShared<T>(url: string, request: Request<T>, token: string | undefined, shared: SharedRequest<SharedResponse>, text: string): Promise<Sent<T> | undefined> {
-    const { stream, signal } = request;
+    const { stream, signal, lane } = request.call;
     signal?.throwIfAborted();
     const { index, response } = shared.join(text, (writes, end) => this.#sendShared(url, token, writes, end));
     let sent: SharedResponse;
@@ -277,7 +300,7 @@ export class Cluster {
       sent = await (signal ? until(response, signal) : response);
     } catch (error) {
       if (!signal?.aborted) throw error;
-      if (request.lane) this.#putLast(url);
+      if (lane) this.#putLast(url);
       return { result: absence(url, new Error("the call has ended"), stream) };
     }
     if (sent && "value" in sent.result) return { result: outcomeOf(url, answerOf(sent.result.value[index] as Result), request.parse, stream), write: sent.write };
@@ -287,8 +310,9 @@ export class Cluster {
   }
 
   async #sendShared(url: string, token: string | undefined, writes: string[], signal: AbortSignal): Promise<SharedResponse> {
-    const call = { method: "POST", path: "/v1/writes", headers: { "Content-Type": JSON_TYPE }, body: bodyOf(writes), isWrite: true, signal };
-    const sent = await this.#attempt(url, { ...call, parse: (answer) => resultsOf(answer, writes.length).results }, token).catch((error: unknown) => {
+    const parse = (answer: Answer) => resultsOf(answer, writes.length).results;
+    const request = { method: "POST", path: "/v1/writes", call: { isWrite: true, signal }, parse, headers: { "Content-Type": JSON_TYPE }, body: bodyOf(writes) };
+    const sent = await this.#attempt(url, request, token).catch((error: unknown) => {
       if (!endsPrerendering(error)) throw error; // that error concerns only the call that has sent the request
     });
     if (!sent) return undefined;
@@ -300,42 +324,33 @@ export class Cluster {
     return isUnknown ? { ...sent, result: absence(url, new Error(error.message)) } : undefined;
   }
 
+  /** Sends one request, alone or shared. Every request leaves here. */
   async #attempt<T>(url: string, request: Attempt<T>, token: string | undefined): Promise<Sent<T>> {
-    const headers = new Headers(defined({ ...request.headers, [CLUSTER_HEADER]: this.#membership.nameFor(url), Authorization: token && `Bearer ${token}` }));
-    const init: RequestInit = { method: request.method, headers, body: request.body, redirect: "manual", ...NO_STORE };
-    if (!request.isWrite) return { result: await this.#exchange(url, request, init) };
-    const write = this.#resends.prepare(url, init, request.isRepeatable !== false);
-    return { result: await this.#exchange(url, request, write.init), write };
-  }
-
-  async #exchange<T>(url: string, request: Attempt<T>, init: RequestInit): Promise<{ value: T } | Failure> {
-    const { path, stream, signal, eventSilenceMs } = request;
-    const query = new URLSearchParams(defined(request.query ?? {})).toString();
+    const { method, body, call } = request;
+    const { stream, signal, timeoutMs = TIMEOUT_MS, mostBytes = LONGEST_RESPONSE } = call;
     signal?.throwIfAborted();
-    const attempt = new AbortController();
-    const forget = onAbort(signal, () => attempt.abort());
-    const silence = new Silence(request.timeoutMs ?? TIMEOUT_MS, request.body?.length ?? 0, () => attempt.abort(new Error("timeout")));
+    const headers = headersOf(request.headers, this.#membership.nameFor(url), token);
+    const write = call.isWrite ? this.#resends.prepare(url, body, call.isRepeatable !== false) : undefined;
+    const response = this.#transmit({ method, url, target: request.path + queryOf(call.query), headers, body, silenceMs: timeoutMs, mostBytes, signal }, call, write);
     let answer: Answer;
-    let chunks: Answer["chunks"];
     try {
-      const response = await this.#fetch(url + path + (query && `?${query}`), { ...init, signal: attempt.signal });
-      const { status, headers } = response;
-      if (eventSilenceMs && status === 200 && headers.get("Content-Type")?.startsWith(EVENTS_TYPE)) {
-        chunks = chunksOf(response, eventSilenceMs, attempt, () => void (signal?.aborted || this.#putLast(url)));
-      }
-      const body = chunks ? new Uint8Array() : await silence.bodyOf(response, request.mostBytes);
-      answer = { status, headers, body: body ?? new Uint8Array(), isTooLong: !body, isHead: request.method === "HEAD", chunks };
+      answer = await response;
     } catch (error) {
       if (endsPrerendering(error)) throw error;
       const failure = absence(url, error, stream);
-      if (!failure.isBarred && (request.lane || !signal?.aborted)) this.#putLast(url); // a healthy node lets followers and workers wait too
-      return failure;
-    } finally {
-      silence.end();
-      if (!chunks) forget();
+      if (!failure.isBarred && (call.lane || !signal?.aborted)) this.#putLast(url); // a healthy node lets followers and workers wait too
+      return { result: failure, write };
     }
     this.#membership.note(url, answer.headers.get(CLUSTER_HEADER));
-    return outcomeOf(url, answer, request.parse, stream);
+    return { result: answer.isTooLong && call.mostBytes === undefined ? tooLong(url, stream) : outcomeOf(url, answer, request.parse, stream), write };
+  }
+
+  /** An event stream always takes fetch, which decompresses it while it arrives. */
+  #transmit(exchange: Exchange, { eventSilenceMs, signal }: Call, write: Write | undefined): Promise<Answer> {
+    const dispatcher = this.#fetch || eventSilenceMs ? undefined : globalDispatcher();
+    if (dispatcher) return dispatch(dispatcher, exchange);
+    const events = eventSilenceMs ? { silenceMs: eventSilenceMs, onFailure: () => void (signal?.aborted || this.#putLast(exchange.url)) } : undefined;
+    return fetchAnswer(this.#fetch ?? fetch, exchange, { ...NO_STORE, ...write?.init }, events);
   }
 }
 
@@ -344,15 +359,17 @@ function inherit(request: Request<unknown>, outage: Outage | undefined): void {
   if (!outage) return;
   request.began = Math.min(request.began, outage.first);
   if (outage.isSlow && performance.now() - request.began >= request.patienceMs) {
-    throw new UnavailableError(named(request.stream, `the patience has ended behind a call that has failed: ${outage.cause}`), undefined, request.stream);
+    const { stream } = request.call;
+    throw new UnavailableError(named(stream, `the patience has ended behind a call that has failed: ${outage.cause}`), undefined, stream);
   }
 }
 
 /** Reports a mishap and pauses. Returns whether the call goes on. */
 async function outlast(request: Request<unknown>, error: ReplogError): Promise<boolean> {
-  if (!request.onMishap) return false;
-  await request.onMishap(error);
-  return pause(request, performance.now() + Math.min(250 * 2 ** request.mishaps++, LONGEST_PAUSE_AFTER_MISHAP_MS));
+  const { call } = request;
+  if (!call.onMishap) return false;
+  await call.onMishap(error);
+  return pause(call, performance.now() + Math.min(250 * 2 ** request.mishaps++, LONGEST_PAUSE_AFTER_MISHAP_MS));
 }
 
 /** Returns whether the call goes on. */
@@ -361,8 +378,22 @@ async function pause({ givesUp, signal }: Call, end: number): Promise<boolean> {
   return !givesUp?.();
 }
 
-function defined(members: Record<string, string | number | undefined>): [string, string][] {
-  return Object.entries(members).flatMap(([name, value]) => (value === undefined ? [] : [[name, String(value)] as [string, string]]));
+/** Drops the spaces and the line's end around a value, as fetch does. */
+function headersOf(given: Call["headers"], cluster: string | undefined, token: string | undefined): Record<string, string> {
+  const headers: Record<string, string> = {};
+  for (const name in given) if (given[name] !== undefined) headers[name] = String(given[name]).trim();
+  if (cluster) headers[CLUSTER_HEADER] = cluster;
+  if (token) headers.Authorization = `Bearer ${token}`;
+  return headers;
+}
+
+function queryOf(members: Call["query"]): string {
+  let query = "";
+  for (const name in members) {
+    const value = members[name];
+    if (value !== undefined) query += `${query ? "&" : "?"}${name}=${encodeURIComponent(String(value).toWellFormed())}`;
+  }
+  return query;
 }
 
 /** Returns the next node in turn among those that are ready first. */

@@ -3,7 +3,7 @@ import type { Call, Cluster } from "./cluster.js";
 import { isRefusal, named } from "./errors.js";
 import type { CallOptions } from "./options.js";
 import { type Answer, documentOf } from "./outcomes.js";
-import { BEGINNING, EMPTY, NOW, type Page, bytesOf, offsetOf, pathOf } from "./pages.js";
+import { BEGINNING, EMPTY, NOW, type Page, bytesOf, offsetOf, pathOf, valuesOf } from "./pages.js";
 import { joined } from "./values.js";
 
 export interface LastOptions extends CallOptions {
@@ -40,6 +40,8 @@ interface Part<T> extends Omit<HistoryPage<T>, "stream" | "values" | "data"> {
   isAtEnd: boolean;
 }
 
+const show = "appends";
+
 export async function readHistory<T>(cluster: Cluster, stream: string, offset: string, options: Partial<LastOptions & LimitOptions>): Promise<HistoryPage<T>> {
   const { last, before, limit, signal } = options;
   const refuse = (text: string) => new TypeError(named(stream, text));
@@ -50,23 +52,23 @@ export async function readHistory<T>(cluster: Cluster, stream: string, offset: s
   if (last === undefined && before !== undefined) throw refuse("before needs last, the number of appends to read");
   if (last !== undefined && limit !== undefined) throw refuse("give last to read backwards or limit to read forwards, not both");
   if (last !== undefined && offset !== BEGINNING) throw refuse("last takes no offset; the option before names the end of the page");
-  const get = (query: Call["query"]) => cluster.send("GET", `/v1/stream/${pathOf(stream)}`, { query: { ...query, show: "appends" }, stream, lane: "reads", signal }, partOf<T>);
+  const get = (query: Call["query"]) => cluster.send("GET", `/v1/stream/${pathOf(stream)}`, { query, stream, lane: "reads", signal }, partOf<T>);
   const whole = await (last === undefined ? forwards(get, offset, count("limit", limit, 1)) : backwards(get, before ?? NOW, count("last", last, 0)));
   const { appends, start, closed, skipped } = whole;
-  return { stream, values: appends.flatMap((one) => one.values), data: joined(appends.map((one) => one.data)), offset: whole.offset, closed, skipped, start, appends };
+  return { stream, values: valuesOf(appends), data: joined(appends.map((one) => one.data)), offset: whole.offset, closed, skipped, start, appends };
 }
 
 async function forwards<T>(get: (query: Call["query"]) => Promise<Part<T>>, offset: string, limit: number): Promise<Part<T>> {
-  let whole = await get({ offset, limit });
-  while (whole.appends.length < limit && !whole.isAtEnd) whole = join(whole, await get({ offset: whole.offset, limit: limit - whole.appends.length }));
+  let whole = await get({ offset, limit, show });
+  while (whole.appends.length < limit && !whole.isAtEnd) whole = join(whole, await get({ offset: whole.offset, limit: limit - whole.appends.length, show }));
   return whole;
 }
 
 async function backwards<T>(get: (query: Call["query"]) => Promise<Part<T>>, before: string, last: number): Promise<Part<T>> {
-  let whole = await get({ last, before });
+  let whole = await get({ last, before, show });
   for (let older = whole; older.appends.length > 0 && whole.appends.length < last && !EMPTY.test(whole.start); whole = join(older, whole)) {
     try {
-      older = await get({ last: last - whole.appends.length, before: whole.start });
+      older = await get({ last: last - whole.appends.length, before: whole.start, show });
     } catch (error) {
       if (isRefusal(error, 410) && error.problem.resumeOffset !== undefined) break; // the stream has dropped the older appends meanwhile
       throw error;

@@ -33,6 +33,9 @@ export interface WireInfo extends StreamInfo {
   ttlSeconds?: number;
 }
 
+/** The members of the details that are numbers, each with its header and that header's unit. */
+const NUMBERS = [["ttlMs", "Stream-TTL", 1000], ["maxAppends", "Replog-Max-Appends", 1], ["maxBytes", "Replog-Max-Bytes", 1], ["maxAgeMs", "Replog-Max-Age", 1000]] as const;
+
 export function infoOf(wire: WireInfo): StreamInfo {
   return wire.ttlSeconds === undefined ? wire : { ...wire, ttlMs: 1000 * wire.ttlSeconds };
 }
@@ -53,14 +56,8 @@ export async function info(cluster: Cluster, name: string, signal?: AbortSignal)
 
 function detailsOf(name: string, answer: Answer): StreamDetails {
   const { headers } = answer;
-  const number = (header: string, unit = 1) => (headers.has(header) ? unit * Number(headers.get(header)) : undefined);
-  const settings = {
-    ttlMs: number("Stream-TTL", 1000),
-    expiresAt: headers.get("Stream-Expires-At") ?? undefined,
-    maxAppends: number("Replog-Max-Appends"),
-    maxBytes: number("Replog-Max-Bytes"),
-    maxAgeMs: number("Replog-Max-Age", 1000),
-  };
-  const present = Object.fromEntries(Object.entries(settings).filter(([, value]) => value !== undefined));
-  return { name, contentType: headers.get("Content-Type") ?? "", offset: offsetOf(answer), closed: headers.has("Stream-Closed"), ...present };
+  const details: StreamDetails = { name, contentType: headers.get("Content-Type") ?? "", offset: offsetOf(answer), closed: headers.has("Stream-Closed") };
+  for (const [member, header, unit] of NUMBERS) if (headers.has(header)) details[member] = unit * Number(headers.get(header));
+  const expiresAt = headers.get("Stream-Expires-At");
+  return expiresAt === null ? details : { ...details, expiresAt };
 }

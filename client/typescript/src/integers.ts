@@ -8,9 +8,15 @@ const [ZERO, NINE] = [48, 57];
 const BEFORE_INTEGER = new Set(Array.from(" \t\r\n,:[-", (character) => character.charCodeAt(0)));
 const QUOTE_ESCAPE_OR_NUMBER = /"|\\.|-?\d[\d.eE+-]{15,}/g;
 
+let decoder: TextDecoder | undefined;
+
+export function decoded(data: Uint8Array): string {
+  return (decoder ??= new TextDecoder()).decode(data);
+}
+
 /** Like JSON.parse, but an integer becomes a bigint if it lies beyond Number.MAX_SAFE_INTEGER. */
 export function parseExactly(data: Uint8Array): unknown {
-  const text = new TextDecoder().decode(data);
+  const text = decoded(data);
   if (!mayBeInexact(data)) return JSON.parse(text);
   let [isInString, mark] = [false, ""];
   const marked = text.replace(QUOTE_ESCAPE_OR_NUMBER, (token) => {

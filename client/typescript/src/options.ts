@@ -22,7 +22,7 @@ export interface ClientOptions {
    * limit a whole call, give it a `signal`.
    */
   patienceMs?: number;
-  /** Replaces the global fetch, for example to trust a private authority. */
+  /** Sends the requests, for example with a private authority. By default the global fetch does, or on Node the faster dispatcher below it. */
   fetch?: (url: string, init: RequestInit) => Promise<Response>;
   /**
    * With false, each write has a request of its own. By default, concurrent appends, creations and workers' positions share requests
@@ -45,10 +45,11 @@ const environment = (globalThis as { process?: { env?: Record<string, string | u
 
 /** Returns the options of a call. Refuses an unknown one, because the call would otherwise succeed without its effect. */
 export function known<T extends object>(call: string, options: T, ...names: (keyof T & string)[]): T {
-  const takes = `its options are an object with ${names.join(", ")}`;
-  if (Object.prototype.toString.call(options) !== "[object Object]") throw new TypeError(`${call} has got ${Object.prototype.toString.call(options)}; ${takes}`);
+  const refuse = (what: string) => new TypeError(`${call} has ${what}; its options are an object with ${names.join(", ")}`);
+  const kind = Object.prototype.toString.call(options);
+  if (kind !== "[object Object]") throw refuse(`got ${kind}`);
   const unknown = Object.keys(options).filter((name) => !(names as string[]).includes(name));
-  if (unknown.length > 0) throw new TypeError(`${call} has no option ${unknown.join(" or ")}; ${takes}`);
+  if (unknown.length > 0) throw refuse(`no option ${unknown.join(" or ")}`);
   return options;
 }
 

@@ -1,5 +1,6 @@
 // What a response or its absence says about a request. The cases are in the repository's client-outcomes.json.
 import { type Problem, ReplogError, StreamClosedError, UnavailableError, errorOf, isOfNode, named, textOf } from "./errors.js";
+import { LONGEST_RESPONSE } from "./exchange.js";
 import { parseExactly } from "./integers.js";
 
 export interface Answer {
@@ -94,6 +95,12 @@ export function refusal(url: string, answer: Answer, stream?: string): Failure {
 function malformed(url: string, { headers }: Answer, cause: unknown, stream?: string): Failure {
   if (!headers.has("Content-Length") && headers.get("Content-Type")?.includes("json")) return cut(url, stream);
   const error = new ReplogError(named(stream, `${textOf(cause)}; does ${url} lead to replog?`), undefined, stream);
+  return { error, wasSent: true, isUnknown: true, isForeign: true };
+}
+
+/** Takes a response that is longer than any of a node. */
+export function tooLong(url: string, stream?: string): Failure {
+  const error = new ReplogError(named(stream, `the response has more than ${LONGEST_RESPONSE >> 20} MiB; does ${url} lead to replog?`), undefined, stream);
   return { error, wasSent: true, isUnknown: true, isForeign: true };
 }
 

@@ -52,9 +52,18 @@ export function pageOf<T>({ name, messages = [], base64, next, closed, skipped =
   return { stream: name, values: messages as T[], data: bytesOf(base64), offset: next, closed, skipped };
 }
 
+/** Is several times as fast as flatMap. */
+export function valuesOf<T>(parts: { values: T[] }[]): T[] {
+  const all: T[] = [];
+  for (const { values } of parts) for (const value of values) all.push(value);
+  return all;
+}
+
 export function bytesOf(base64 = ""): Uint8Array {
-  const text = atob(base64);
-  return new Uint8Array(text.length).map((_, index) => text.charCodeAt(index));
+  const text = base64 && atob(base64);
+  const bytes = new Uint8Array(text.length);
+  for (let index = 0; index < text.length; index++) bytes[index] = text.charCodeAt(index);
+  return bytes;
 }
 
 export async function poll(cluster: Cluster, offsets: Map<string, string>, call: Call): Promise<WirePage[]> {

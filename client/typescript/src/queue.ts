@@ -51,20 +51,22 @@ export class Queue {
     return this.#admitted.size === 0;
   }
 
-  async enter(signal?: AbortSignal, onPassed?: () => void): Promise<Place> {
+  /** Returns a promise only if the call must wait. */
+  enter(signal?: AbortSignal, onPassed?: () => void): Place | Promise<Place> {
     signal?.throwIfAborted();
     const entry: Entry = { missed: 0, onPassed };
     const heartbeat = isWorkerd ? setInterval(() => this.#beat(entry), HEARTBEAT_MS) : undefined;
     const leave = () => {
       if (heartbeat !== undefined) clearInterval(heartbeat);
-      this.#waiting.delete(entry);
-      this.#admitted.delete(entry);
+      if (!this.#admitted.delete(entry)) this.#waiting.delete(entry);
       this.#admitWaiting();
     };
-    if (this.#admitted.size < this.#capacity) {
-      this.#admitted.add(entry);
-      return { leave };
-    }
+    if (this.#admitted.size >= this.#capacity) return this.#wait(entry, leave, signal);
+    this.#admitted.add(entry);
+    return { leave };
+  }
+
+  async #wait(entry: Entry, leave: () => void, signal?: AbortSignal): Promise<Place> {
     const arrival = performance.now();
     let forget = () => {};
     const isAdmitted = await new Promise<boolean>((wake) => {

@@ -1,5 +1,6 @@
 // Most runtimes send a request again if its connection ends, and show only what has become of the last one.
 import type { Failure } from "./outcomes.js";
+import type { Bytes } from "./values.js";
 
 const { uv, llhttp, bun, deno } = (globalThis as { process?: { versions?: Record<string, string | undefined> } }).process?.versions ?? {};
 /** Other runtimes imitate Node's `process`. The Node of a Linux distribution may not name its undici there. */
@@ -9,7 +10,8 @@ const SHORT_BODY = 1 << 16;
 
 /** An attempt of a write. */
 export interface Write {
-  init: RequestInit;
+  /** What fetch needs for that. */
+  init?: RequestInit;
   /** The runtime will not send it again. */
   isSingle: boolean;
 }
@@ -20,14 +22,14 @@ export class Resends {
   /** The nodes that have served the last write that they got. */
   readonly #serving = new Set<string>();
 
-  prepare(url: string, init: RequestInit, isRepeatable: boolean): Write {
+  prepare(url: string, body: string | Bytes | undefined, isRepeatable: boolean): Write {
     // Deno resends on any connection, but cannot read a stream twice
-    if (deno) return { init: { ...init, body: new Blob(init.body ? [init.body as BlobPart] : []).stream(), duplex: "half" } as RequestInit, isSingle: true };
+    if (deno) return { init: { body: new Blob(body ? [body] : []).stream(), duplex: "half" } as RequestInit, isSingle: true };
     // Bun resends only on a connection that it reuses. A new one for every write would be slow.
-    const mostBytes = ((init.body as ArrayLike<unknown> | undefined)?.length ?? 0) * (typeof init.body === "string" ? 3 : 1);
+    const mostBytes = (body?.length ?? 0) * (typeof body === "string" ? 3 : 1);
     const mayReuse = isRepeatable && this.#serving.has(url) && mostBytes <= SHORT_BODY;
-    if (bun && !mayReuse) return { init: { ...init, keepalive: false }, isSingle: true };
-    return { init, isSingle: isNode };
+    if (bun && !mayReuse) return { init: { keepalive: false }, isSingle: true };
+    return { isSingle: isNode };
   }
 
   note(url: string, isServing: boolean): void {

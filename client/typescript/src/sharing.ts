@@ -1,6 +1,7 @@
 // Decides which attempts of concurrent calls share a request, and when that request leaves.
+// The rule is that of all three libraries: the waiting attempts leave together as soon as they are at least as many as those under way.
 import type { Place, Queue } from "./queue.js";
-import { onAbort } from "./waits.js";
+import { microtasks, onAbort } from "./waits.js";
 import { isWorkerd } from "./workerd.js";
 
 /** The place of an attempt in a request. */
@@ -17,15 +18,11 @@ interface Waiter<R> {
 }
 
 const MAX_BYTES = 65_536 - '{"writes":[]}'.length;
-const MAX_WRITES = 1000;
-/** With two requests, the program prepares one while the nodes serve the other. */
-const OPEN_REQUESTS = 2;
+/** Many callers then have several requests, so the program prepares one while the nodes serve another. */
+const MAX_WRITES = 128;
 /** After this wait, the open requests count as slow, and no longer hold up other attempts. */
 const LONGEST_WAIT_MS = 50;
-/**
- * The callers of a finished request need some microtasks to make their next calls. A timer would wait for them too,
- * but would delay a lone call, and would never fire in a test with fake timers.
- */
+/** The callers of a finished request need some microtasks to make their next calls. */
 const MICROTASKS_TO_GATHER = 64;
 const SUSPENSION_MS = 60_000;
 
@@ -64,6 +61,7 @@ class Group<R> {
   #waitingBytes = 0;
   /** The attempts of each open request that is not slow. */
   readonly #open = new Set<Waiter<R>[]>();
+  #underWay = 0;
   #isGathering = false;
   #timer: ReturnType<typeof setTimeout> | undefined;
 
@@ -90,14 +88,14 @@ class Group<R> {
 
   async #gather(): Promise<void> {
     this.#isGathering = true;
-    for (let count = 0; count < MICROTASKS_TO_GATHER; count++) await Promise.resolve();
+    await microtasks(MICROTASKS_TO_GATHER);
     this.#isGathering = false;
     this.#dispatch();
   }
 
   #dispatch(): void {
     // a full request has no room for company, so it does not wait
-    while (this.#waiting.size > 0 && (this.#open.size < OPEN_REQUESTS || this.#waitingBytes > MAX_BYTES)) {
+    while (this.#waiting.size > 0 && (this.#waiting.size >= Math.min(this.#underWay, MAX_WRITES) || this.#waitingBytes > MAX_BYTES)) {
       this.#stopTimer();
       void this.#admit(this.#take());
     }
@@ -108,6 +106,7 @@ class Group<R> {
 
   #passSlowRequests(): void {
     this.#open.clear();
+    this.#underWay = 0;
     this.#dispatch();
   }
 
@@ -116,16 +115,12 @@ class Group<R> {
     this.#timer = undefined;
   }
 
-  /** Takes at most half of the attempts that wait or are under way. Otherwise all callers would leave and return together, and the machines would take turns to idle. */
   #take(): Waiter<R>[] {
-    let all = this.#waiting.size;
-    for (const { length } of this.#open) all += length;
-    const most = Math.min(MAX_WRITES, isWorkerd ? all : Math.ceil(all / 2)); // Cloudflare limits the number of requests
     const taken: Waiter<R>[] = [];
     let bytes = 0;
     for (const waiter of this.#waiting) {
       bytes += waiter.bytes;
-      if (taken.length === most || (bytes > MAX_BYTES && taken.length > 0)) break;
+      if (taken.length === MAX_WRITES || (bytes > MAX_BYTES && taken.length > 0)) break;
       this.#remove(waiter);
       taken.push(waiter);
     }
@@ -138,7 +133,10 @@ class Group<R> {
 
   /** On workerd, no attempt waits for an open request. So only the calls of one run of microtasks share, and these belong to one incoming request. */
   async #admit(waiters: Waiter<R>[]): Promise<void> {
-    if (!isWorkerd) this.#open.add(waiters);
+    if (!isWorkerd) {
+      this.#open.add(waiters);
+      this.#underWay += waiters.length;
+    }
     let place: Place | undefined;
     try {
       place = await this.lane?.enter();
@@ -161,7 +159,9 @@ class Group<R> {
   }
 
   #close(waiters: Waiter<R>[]): void {
-    if (!this.#open.delete(waiters) || this.#isGathering) return;
+    if (!this.#open.delete(waiters)) return;
+    this.#underWay -= waiters.length;
+    if (this.#isGathering) return;
     if (this.#waiting.size > 0) void this.#gather();
     else this.#dispatch();
   }

@@ -20,6 +20,11 @@ export class Tokens {
     return typeof this.#source === "function";
   }
 
+  /** Is null if the next request must wait for {@link get}. */
+  get known(): string | undefined | null {
+    return this.#token ?? (this.#source === undefined ? undefined : null);
+  }
+
   async get(signal?: AbortSignal): Promise<string | undefined> {
     if (this.#token !== undefined || this.#source === undefined) return this.#token;
     if (isWorkerd) return (this.#token = await until(ask(this.#source), signal));

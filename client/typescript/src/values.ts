@@ -13,7 +13,7 @@ export interface Content {
 }
 
 export function isJson(contentType: string | null): boolean {
-  return contentType?.split(";")[0]?.trim().toLowerCase() === JSON_TYPE;
+  return contentType === JSON_TYPE || contentType?.split(";")[0]?.trim().toLowerCase() === JSON_TYPE;
 }
 
 export function encode(stream: string, value: unknown, type?: string): Content {
@@ -21,7 +21,7 @@ export function encode(stream: string, value: unknown, type?: string): Content {
   if (ArrayBuffer.isView(value)) {
     return { body: new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice(), type: type ?? "application/octet-stream" };
   }
-  if (type === undefined || isJson(type)) return encodeAll(stream, [value]);
+  if (type === undefined || isJson(type)) return { body: `[${toJsonQuickly(value, stream)}]`, type: JSON_TYPE };
   if (typeof value !== "string") throw new TypeError(named(stream, `a stream of ${type} takes bytes or a string`));
   if (/\p{Surrogate}/u.test(value)) throw new TypeError(named(stream, "the text has half a surrogate pair, which UTF-8 cannot encode"));
   return { body: value, type };
@@ -94,7 +94,7 @@ export function joined(parts: Uint8Array[]): Uint8Array {
   const whole = new Uint8Array(parts.reduce((sum, part) => sum + part.length, 0));
   let at = 0;
   for (const part of parts) {
-    whole.set(part, at);
+    if (part.length > 0) whole.set(part, at);
     at += part.length;
   }
   return whole;

@@ -76,7 +76,7 @@ test("the appends of a page or a worker to another origin share one preflight, a
   for (const name of Object.values(names)) {
     assert.deepEqual(api.requests.filter(({ url }) => url.endsWith(name)).map(({ method }) => method), ["OPTIONS", ...Array(5).fill("POST")]);
   }
-  assert.deepEqual(api.requests.filter(({ method, url }) => method === "POST" && !Object.values(names).some((name) => url.endsWith(name))).map(({ url }) => url), Array(4).fill("/v1/writes"));
+  assert.deepEqual(api.requests.filter(({ method, url }) => method === "POST" && !Object.values(names).some((name) => url.endsWith(name))).map(({ url }) => url), Array(2).fill("/v1/writes"));
   for (const name of many) assert.deepEqual(await valuesOf(name), [1, 1]);
 });
 

@@ -105,5 +105,5 @@ test("several workers of one client share their finishes", async (t) => {
   let started = 0;
   const handler = () => (++started === 8 && all.resolve(client.drain()), all.promise);
   await Promise.all(Array.from({ length: 8 }, () => client.work("r", prefix, handler)));
-  assert.deepEqual(requests.filter(isFinish).map((request) => writesOf(request).length), [4, 4]);
+  assert.deepEqual(requests.filter(isFinish).map((request) => writesOf(request).length), [8]);
 });

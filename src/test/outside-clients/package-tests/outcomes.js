@@ -41,8 +41,16 @@ function connectAsPage(options) {
 const refusal = await fetch(await unusedUrl()).catch((error) => error);
 assert.match(`${refusal.cause?.code ?? refusal.code ?? refusal.message}`, /refused/i);
 
+// On Node, the table also runs through the global dispatcher, which the client uses by default. It counts the requests to each case's server.
+const [GLOBAL_DISPATCHER, counters] = [Symbol.for("undici.globalDispatcher.2"), new Map()];
+const dispatcher = globalThis[GLOBAL_DISPATCHER];
+if (dispatcher) {
+  const dispatch = (request, handler) => (counters.get(request.origin)?.(request) === false ? handler.onResponseError(undefined, refusal.cause) : dispatcher.dispatch(request, handler));
+  globalThis[GLOBAL_DISPATCHER] = { dispatch };
+}
+
 describe("each case of the table has its outcome", { concurrency: 8 }, () => {
-  const play = async (t, { call, attempts, requests, error, urls = 1, browser, lookup = call === "delete" && "page", text = "" }) => {
+  const play = async (t, { call, attempts, requests, error, urls = 1, browser, lookup = call === "delete" && "page", text = "" }, isDispatched) => {
     // The client's calls of fetch count, because fetch itself repeats a request after 421.
     let [sent, tried] = [0, 0];
     const answerTo = (index) => answers[attempts[Math.min(index, attempts.length - 1)]];
@@ -56,19 +64,20 @@ describe("each case of the table has its outcome", { concurrency: 8 }, () => {
       else response.end(body);
     });
     const url = await listen(t, server);
-    const counted = (target, init) => {
-      if (isProbe(init)) return fetch(target, init);
+    const mayLeave = (request) => {
+      if (isProbe(request)) return true;
       tried++;
-      if (answerTo(sent).failure === "refuse") return Promise.reject(refusal);
-      sent++;
-      return fetch(target, init);
+      return answerTo(sent).failure !== "refuse" && ++sent > 0;
     };
+    const counted = isDispatched ? undefined : (target, init) => (mayLeave(init) ? fetch(target, init) : Promise.reject(refusal));
+    if (isDispatched) counters.set(url, mayLeave);
     // the patience of a write in doubt includes its first attempt
     const patienceMs = requests === "until-patience" ? (error === "unknown" ? 1000 : 300) : 60_000;
     const options = { urls: ["one", "two"].slice(0, urls).map((path) => `${url}/${path}`), patienceMs, fetch: counted };
     const client = browser ? connectAsPage(options) : connect(options);
 
     const thrown = await (CALLS[call]?.(client) ?? client[call]("a")).then(() => null, (failure) => failure);
+    counters.delete(url);
 
     assert.equal(thrown?.name ?? null, ERRORS[error] ?? null, thrown?.stack);
     if (thrown) assert.match(`${thrown.stream} ${thrown.message}`, /^a .*\ba: /);
@@ -77,6 +86,7 @@ describe("each case of the table has its outcome", { concurrency: 8 }, () => {
     else assert.equal(sent, requests);
   };
   for (const one of cases) test(one.name, (t) => play(t, one));
+  for (const one of cases) if (dispatcher && !one.browser) test(`${one.name}, without fetch`, (t) => play(t, one, true));
 });
 
 test("a write that is stored on a reused connection, which then ends, is not called unavailable", async (t) => {
@@ -112,7 +122,7 @@ test("shared writes that are stored on a reused connection, which then ends, are
   const [names, bodies] = [await streamsOf(4), new Set()];
   const { url, requests } = await relay(t, async ({ body, forward }) => {
     if (!body.includes('"resent"')) return undefined;
-    if (bodies.has(body)) return { status: 200, body: JSON.stringify({ results: [busy, busy] }) };
+    if (bodies.has(body)) return { status: 200, body: JSON.stringify({ results: names.map(() => busy) }) };
     bodies.add(body);
     await forward();
     return "drop";
@@ -261,6 +271,17 @@ test("pages of messages grow while the messages are short, and a grown page that
   const messages = await Array.fromAsync(connect({ urls: url }).readMessages(1));
   assert.ok(messages.length === texts.length && messages.every(({ sequence, text }, index) => sequence === index + 1 && text === texts[index]));
   assert.deepEqual(limits, [256, 2048, 8192, 256, 1024, ...Array(6).fill(256)]);
+});
+
+test("pages of the longest messages shrink until they fit a response", async (t) => {
+  const [text, limits] = ["x".repeat(1 << 20), []];
+  const { url } = await relay(t, ({ url }) => {
+    const [from, limit] = ["from", "limit"].map((name) => Number(new URL(url, NODE).searchParams.get(name)));
+    limits.push(limit);
+    return { status: 200, headers: { "content-type": "application/json" }, body: JSON.stringify({ from, messages: Array(Math.min(limit, 66 - from)).fill(text) }) };
+  });
+  const sequences = await Array.fromAsync(connect({ urls: url }).readMessages(1), ({ sequence }) => sequence);
+  assert.deepEqual([sequences, limits], [Array.from({ length: 65 }, (_, index) => index + 1), [256, ...Array(10).fill(8)]]);
 });
 
 test("an append to a closed stream has an error class of its own", async () => {

@@ -75,7 +75,7 @@ test("a refused write fails alone, with the error that it gets without sharing",
     outcomes.push(errors.map((error) => error && [error.name, error.status, error.problem.type]));
     await assertEach(names.slice(3, 8), []);
     await assertEach(names.slice(8), [1]);
-    if (shareRequests) assert.deepEqual([requests.length, requests.filter(isShared).length], [2, 2]);
+    if (shareRequests) assert.deepEqual([requests.length, requests.filter(isShared).length], [1, 1]);
   }
   assert.deepEqual(outcomes[0], outcomes[1]);
 });
@@ -88,28 +88,42 @@ test("a caller that ends leaves alone: unsent before the request, and unknown af
   const endings = namesOf(calls);
   for (let count = 0; count < 20; count++) await undefined; // the attempts now wait for company
   early.abort();
-  await eventually(() => requests.length === 2);
+  await eventually(() => requests.length === 1);
   late.abort();
   await assert.rejects(calls[0]);
   gate.resolve();
   assert.deepEqual(await endings, ["OutcomeUnknownError", "AbortError", ...Array(6).fill(undefined)]);
-  assert.equal(requests.length, 2);
+  assert.equal(requests.length, 1);
   await assertEach([names[1]], []);
   await assertEach(names.slice(2), [1]);
 });
 
-test("requests that hang hold up no later call, and end with their last caller", async (t) => {
+test("a request that hangs holds up no later call, and ends with its last caller", async (t) => {
   const [names, end] = [await streamsOf(12), new AbortController()];
-  const { url, requests } = await relay(t, (_, count) => (count <= 2 ? never() : undefined));
+  const { url, requests } = await relay(t, (_, count) => (count === 1 ? never() : undefined));
   let open = 0; // the relay cannot count them, because a server of node:http on Bun misses the end of such a connection
   const client = connect({ urls: [url, NODE], shareRequests: true, fetch: (...all) => (open++, fetch(...all).finally(() => open--)) });
-  const hanging = namesOf(appendToAll(client, names.slice(0, 6), 1, { signal: end.signal }));
-  await eventually(() => requests.length === 2);
-  await Promise.all(appendToAll(client, names.slice(6)));
-  assert.equal(open, 2);
+  const hanging = namesOf(appendToAll(client, names.slice(0, 10), 1, { signal: end.signal }));
+  await eventually(() => requests.length === 1);
+  await Promise.all(appendToAll(client, names.slice(10)));
+  assert.equal(open, 1);
   end.abort();
-  assert.deepEqual([await hanging, client.url], [Array(6).fill("OutcomeUnknownError"), NODE]);
+  assert.deepEqual([await hanging, client.url], [Array(10).fill("OutcomeUnknownError"), NODE]);
   await eventually(() => open === 0);
+});
+
+test("waiting writes leave once they are as many as those under way, or fill a request", async (t) => {
+  const real = setTimeout;
+  globalThis.setTimeout = () => {}; // so no request becomes slow; Bun has no t.mock
+  t.after(() => (globalThis.setTimeout = real));
+  const sizes = [];
+  const client = connect({ shareRequests: true, fetch: (url, init) => (sizes.push(url.endsWith("/v1/writes") ? JSON.parse(init.body).writes.length : 1), never()) });
+  let streams = 0;
+  for (const count of [...Array(8).fill(1), 7, 1, 300, 83, 1]) {
+    for (let call = 0; call < count; call++) void client.append(`s/${streams++}`, 1);
+    await new Promise(setImmediate);
+  }
+  assert.deepEqual(sizes, [1, 1, 2, 4, 8, 128, 128, 128]);
 });
 
 test("each write inherits the fate of its request", async (t) => {
@@ -127,7 +141,7 @@ test("each write inherits the fate of its request", async (t) => {
   ];
   for (const [fate, ending] of fates) {
     for (const patienceMs of [0, 60_000]) {
-      const [names, { url }] = [await streamsOf(4), await relay(t, (request, count) => (count <= 2 ? fate(request) : undefined))];
+      const [names, { url }] = [await streamsOf(4), await relay(t, (request, count) => (count === 1 ? fate(request) : undefined))];
       const results = await Promise.allSettled(appendToAll(connect({ urls: url, patienceMs }), names));
       assert.deepEqual(results.map(({ reason }) => reason && [reason.name, reason.stream]), names.map((name) => (patienceMs ? undefined : [ending, name])));
       await assertEach(names, patienceMs === 0 && ending === "UnavailableError" ? [] : [1]);
@@ -143,7 +157,7 @@ test("where the route is refused, writes go alone, and try it again after a minu
   for (const refusal of [problem(404, "not-found"), problem(400, "invalid-request"), ...[301, 401, 403, 405, 413, 415].map(html)]) {
     const [names, { url, requests }] = [await streamsOf(4), await relay(t, (request) => (isShared(request) ? refusal : undefined))];
     const client = connect({ urls: url, patienceMs: 0 });
-    for (const [value, shared] of [[1, 2], [2, 2], [3, 4]]) {
+    for (const [value, shared] of [[1, 1], [2, 1], [3, 2]]) {
       if (value === 3) laterMs += 60_000;
       await Promise.all(appendToAll(client, names, value, { create: true }));
       assert.deepEqual([requests.filter(isShared).length, requests.length], [shared, shared + 4 * value]);
@@ -186,7 +200,7 @@ test("concurrent appends to new streams take one write each", async (t) => {
   const refused = assert.rejects(client.appendAll(`${base}/empty`, [], { create: true }), { status: 400 });
   await Promise.all([refused, ...appendToAll(client, names, 1, { create: true })]);
   const writes = requests.flatMap(writesOf);
-  assert.deepEqual([writes.length, requests.length], [17, 2]);
+  assert.deepEqual([writes.length, requests.length], [17, 1]);
   await assertEach(names, [1]);
   await assert.rejects(valuesOf(`${base}/empty`), { name: "NotFoundError" });
 });

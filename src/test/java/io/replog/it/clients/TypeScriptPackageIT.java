@@ -87,7 +87,8 @@ class TypeScriptPackageIT {
   }
 
   @ParameterizedTest(name = "{0}")
-  @ValueSource(strings = {"outcomes.js", "failover.js", "history.js", "watch.js", "sharing.js"})
+  @ValueSource(
+      strings = {"outcomes.js", "failover.js", "history.js", "watch.js", "sharing.js", "calls.js"})
   void theOutcomesHoldOnBun(String file) {
     Processes.Finished run = passes("\"$BUN\" test --timeout 120000 ./package-tests/" + file);
 

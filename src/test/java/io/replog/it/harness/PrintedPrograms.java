@@ -1,8 +1,10 @@
 package io.replog.it.harness;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -11,10 +13,20 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Runs the code blocks of the manual, each in a directory of its own, with the outside clients. */
 public final class PrintedPrograms implements AutoCloseable {
   public static final Path LIBRARIES = Path.of("target", "outside-clients").toAbsolutePath();
+
+  /** Begins a shell's command for a small JVM with the classes of the tests. */
+  public static final String JAVA =
+      "'%s' -XX:TieredStopAtLevel=1 -XX:+UseSerialGC -cp '%s'"
+          .formatted(
+              ReplogProcess.java(),
+              Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, -1))
+                  .map(entry -> "" + Path.of(entry).toAbsolutePath())
+                  .collect(joining(File.pathSeparator)));
 
   private final Processes processes;
   private final Path authority;
@@ -96,7 +108,7 @@ public final class PrintedPrograms implements AutoCloseable {
   }
 
   /** Saves a file and starts a shell line, which must end with an {@code exec}. */
-  public Program start(String file, String source, String line) throws IOException {
+  public synchronized Program start(String file, String source, String line) throws IOException {
     Path directory = Files.createDirectories(processes.newDirectory(file));
     Files.writeString(directory.resolve(file), source);
     for (String name : List.of("node_modules", "venv", "go.mod", "go.sum")) {
@@ -120,7 +132,7 @@ public final class PrintedPrograms implements AutoCloseable {
   }
 
   @Override
-  public void close() {
+  public synchronized void close() {
     for (Process process : started) {
       process.descendants().forEach(ProcessHandle::destroyForcibly);
       process.destroyForcibly().onExit().join();

@@ -115,7 +115,7 @@ class _Sender:
     def _committed(self, response: Response) -> tuple[list[str], bool]:
         wire = json.loads(response.content)
         results = zip(self._parts, wire["results"], strict=True)
-        offsets = [dict(result).get("offset") or part.members.get("at", BEGINNING) for part, result in results]
+        offsets = [dict(result).get("offset") or _safe_offset(part.members) for part, result in results]
         return offsets, wire.get("repeated", False)
 
 
@@ -155,9 +155,13 @@ async def commit(
             raise
 
 
-def safe_offset(write: Write | Expect | Position) -> str:
-    """Returns an offset for a write whose end is unknown. As the next `at`, it overlooks no append."""
-    return getattr(write, "at", None) or BEGINNING
+def safe_offsets(writes: Writes) -> list[str]:
+    """Returns offsets for writes whose ends are unknown. As the next `at`, they overlook no append."""
+    return [_safe_offset(vars(write)) for write in writes]
+
+
+def _safe_offset(members: Mapping[str, Any]) -> str:
+    return members.get("at") or members.get("position") or BEGINNING
 
 
 def _state(

@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from datetime import UTC, datetime, timedelta
 from typing import Any
 
-from ._commits import Expect, Position, Write, Writes, safe_offset
+from ._commits import Expect, Position, Write, Writes, safe_offsets
 from ._errors import JobLostError, OutcomeUnknownError, ReplogError, named
 from ._lifetimes import in_utc
 from ._pages import Page
@@ -61,7 +61,7 @@ class Verdict:
                 raise
             self.is_done = True
             if self.is_in_doubt:  # the lost commit may be what has moved the position
-                return [safe_offset(write) for write in writes]
+                return safe_offsets(writes)
             text = "the job is done by another worker, skipped or deleted, so job.finish has stored nothing"
             self.conflict = named(JobLostError, text, stream, cause.problem)
             raise self.conflict from error

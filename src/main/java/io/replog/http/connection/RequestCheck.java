@@ -148,7 +148,7 @@ public final class RequestCheck {
    * keeps objects for each value: an {@code Accept} header of 8 KB would take 350 KB.
    */
   public static @Nullable Problem longLists(HttpRequest request) {
-    long values = 1 + separators(request.uri(), '&');
+    int values = 1 + separators(request.uri(), '&');
     for (AsciiString name : LIST_HEADERS) {
       for (String list : request.headers().getAll(name)) {
         values += 1 + separators(list, ',');

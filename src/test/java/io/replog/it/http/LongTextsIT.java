@@ -218,9 +218,11 @@ class LongTextsIT {
     byte[] body = template.replace(SLOT, text).getBytes(UTF_8);
     String target = route.replace("{id}", node.id()).replaceAll("\\{\\w+}", "s");
     String type = template.startsWith("'") ? "" : "Content-Type: application/json\r\n";
-    String head = "%s HTTP/1.1\r\nHost: localhost\r\n%sContent-Length: %d\r\n\r\n";
-    byte[] headBytes = head.formatted(target, type, body.length).getBytes(UTF_8);
-    Callable<String> request = () -> statusOf(headBytes, body);
+    byte[] head =
+        "%s HTTP/1.1\r\nHost: localhost\r\n%sContent-Length: %d\r\n\r\n"
+            .formatted(target, type, body.length)
+            .getBytes(UTF_8);
+    Callable<String> request = () -> statusOf(head, body);
     List<String> statuses;
     try (var threads = Executors.newVirtualThreadPerTaskExecutor()) {
       statuses =

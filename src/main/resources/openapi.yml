@@ -2592,7 +2592,7 @@ components:
               pattern: "^[0-9a-fA-F]{32}$"
               description: >-
                 Random, and the same in each attempt of this write. For three minutes, the master answers a repetition with 204, also
-                if somebody has deleted the stream; the offset is then -1. A stream that does not know the write's producer takes any seq
+                if somebody has deleted the stream; the offset is then -1
             callAgeMs:
               type: integer
               format: int64

@@ -9,7 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The first 128 bits of a salted SHA-256 of something that a producer did in one stream. A stream
- * that was created again has other digests, and so has a fork. No digest leaves the process.
+ * that was created again has other digests, and so has a fork. Only the number 0 of a marked
+ * producer has the same digest in each stream of a name, because such a producer never begins an
+ * epoch twice. No digest leaves the process.
  */
 public record AppendDigest(long high, long low) {
   /** Computes digests. Not thread-safe. */
@@ -19,6 +21,7 @@ public record AppendDigest(long high, long low) {
     private static final byte SECOND = 2;
     private static final byte SWEPT = 3;
     private static final byte CALL = 4;
+    private static final byte DELETED = 5;
 
     private final ByteBuffer numbers = ByteBuffer.allocate(2 * Long.BYTES + 3 * Integer.BYTES + 1);
     private final MessageDigest sha256;
@@ -39,7 +42,8 @@ public record AppendDigest(long high, long low) {
       if (producer.seq() > 0) {
         return producer.seq() == 1 ? ofSecond(row, producer) : null;
       }
-      begin(body.isBase64() ? BASE64 : TEXT, row, producer.id(), producer.epoch());
+      int streamId = producer.isMarked() ? 0 : row.id();
+      begin(body.isBase64() ? BASE64 : TEXT, row.name(), streamId, producer.id(), producer.epoch());
       body.parts().forEach(part -> sha256.update(part.duplicate()));
       return end();
     }
@@ -53,6 +57,12 @@ public record AppendDigest(long high, long low) {
     /** Returns the digest which says that the sweep has forgotten the producer's id. */
     public AppendDigest ofSwept(StreamRow row, Producer producer) {
       begin(SWEPT, row, producer.id(), 0);
+      return end();
+    }
+
+    /** Returns the digest which says that a stream of this name was deleted. */
+    public AppendDigest ofDeletion(String name) {
+      begin(DELETED, name, 0, "", 0);
       return end();
     }
 

@@ -64,6 +64,7 @@ final class CommitRules {
       case Answer(Appended appended) -> new Answer(repeated(rules, writes, appended));
       case Write(StreamFrame frame, Appended appended, _, _) when appended.isDuplicate() ->
           new Write(frame, repeated(rules, writes, appended), 0);
+      case Answer(StreamOutcome.Repeated _) -> new Answer(repeated(rules, writes, null));
       case null, default ->
           writes.stream().anyMatch(write -> isStored(rules, write))
               ? new Answer(repeated(rules, writes, null))

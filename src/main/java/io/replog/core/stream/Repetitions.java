@@ -21,7 +21,10 @@ public interface Repetitions {
    */
   record Repeated(boolean isProducersLast) implements Finding {}
 
-  /** Looks for an append that leaves its stream open, and that the row takes for the next one. */
+  /** A deleted stream of the same name has had this append of a marked producer. */
+  record Deleted() implements Finding {}
+
+  /** Looks for an append that the row takes for the next one. */
   Finding find(StreamRow row, Producer producer, StreamBody body);
 
   /** Looks for the write of a call to a stream of this name, which may be gone. */

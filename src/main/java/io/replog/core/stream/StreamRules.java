@@ -89,13 +89,13 @@ public record StreamRules(
   public Decision decide(StreamRequest request, @Nullable OffsetCheck check) {
     Call call = request.call();
     if (call == null) {
-      return decide(request, check, false);
+      return decideByRow(request, check);
     }
     Call.Fate fate = repetitions.find(request.name(), call);
     if (fate == Call.Fate.UNKNOWN && rows.apply(request.name()) == null) {
       return new Answer(new StreamOutcome.NotFound()); // an earlier stream may have had the write
     }
-    Decision decision = decide(request, check, fate == Call.Fate.NEW);
+    Decision decision = decideByRow(request, check);
     if (fate == Call.Fate.STORED && !isDuplicate(decision)) {
       return new Answer(new StreamOutcome.Repeated(Offset.BEGINNING));
     }
@@ -111,10 +111,7 @@ public record StreamRules(
         || (decision instanceof Write(_, Appended appended, _, _) && appended.isDuplicate());
   }
 
-  /**
-   * @param isNew whether the request's call shows that no earlier attempt is stored
-   */
-  private Decision decide(StreamRequest request, @Nullable OffsetCheck check, boolean isNew) {
+  private Decision decideByRow(StreamRequest request, @Nullable OffsetCheck check) {
     StreamRow row = rows.apply(request.name());
     return switch (request.action()) {
       case Commit commit -> CommitRules.decide(this, commit);
@@ -126,9 +123,9 @@ public record StreamRules(
       case Create create when row != null -> new Answer(compare(row, create));
       case Create create -> create(request.name(), create, check);
       case Append append when row != null && !row.gone() ->
-          append(new StreamFrame(nextSequence), row, append, isNew);
+          append(new StreamFrame(nextSequence), row, append);
       case Append append when row == null && append.create() != null ->
-          createAndAppend(request.name(), append.create(), append, isNew);
+          createAndAppend(request.name(), append.create(), append);
       case Delete(Offset end) when row != null && !row.gone() ->
           end == null || isSameOffset(end, row.end())
               ? delete(row)
@@ -352,10 +349,10 @@ public record StreamRules(
   }
 
   /** Writes one frame or none, so a refused append leaves no empty stream. */
-  private Decision createAndAppend(String name, Create create, Append append, boolean isNew) {
+  private Decision createAndAppend(String name, Create create, Append append) {
     StreamFrame frame = new StreamFrame(nextSequence);
     StreamRow row = frame.create(newRow(name, settings(create, null, null), null));
-    return switch (append(frame, row, append, isNew)) {
+    return switch (append(frame, row, append)) {
       case Write(_, StreamOutcome outcome, long addedBytes, AppendDigest digest) ->
           new Write(frame, outcome, row.memoryBytes() + addedBytes, digest);
       case Answer(StreamOutcome.WrongOffset _) ->
@@ -368,7 +365,7 @@ public record StreamRules(
    * Checks closure, content type, producer, {@code If-Match}, {@code Stream-Seq} and the stated
    * settings, in this order.
    */
-  private Decision append(StreamFrame frame, StreamRow row, Append append, boolean isNew) {
+  private Decision append(StreamFrame frame, StreamRow row, Append append) {
     Producer producer = append.producer();
     Producer known = producer == null ? null : row.producer(producer.id());
     boolean isAtEnd = append.ifMatch() == null || isSameOffset(append.ifMatch(), row.end());
@@ -392,19 +389,19 @@ public record StreamRules(
     if (body == null) {
       return new Answer(new Conflict(requireNonNull(append.text()).whyNotFor(type)));
     }
-    // a producer's number from a deleted stream of this name is no gap
-    boolean takesAnyNumber = isNew && known == null;
-    StreamOutcome answer =
-        producer == null || takesAnyNumber ? null : checkProducer(row, producer, known);
+    StreamOutcome answer = producer == null ? null : checkProducer(row, producer, known);
     if (answer != null) {
       return new Answer(answer);
     }
     AppendDigest digest = null;
-    if (producer != null && !append.close()) {
+    if (producer != null && (!append.close() || producer.isMarked())) {
       switch (repetitions.find(row, producer, body)) {
         case Repetitions.Unseen unseen -> digest = unseen.digest();
         case Repetitions.Repeated(boolean isProducersLast) -> {
           return repeat(row, producer, isProducersLast);
+        }
+        case Repetitions.Deleted() -> {
+          return new Answer(new StreamOutcome.Repeated(Offset.BEGINNING));
         }
       }
     }

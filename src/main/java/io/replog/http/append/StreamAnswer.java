@@ -3,6 +3,7 @@ package io.replog.http.append;
 import io.micronaut.http.MutableHttpResponse;
 import io.replog.core.AppendOutcome;
 import io.replog.core.stream.Offset;
+import io.replog.core.stream.Producer;
 import io.replog.core.stream.Receipt;
 import io.replog.core.stream.StreamOutcome;
 import io.replog.core.stream.StreamRequest;
@@ -19,15 +20,19 @@ record StreamAnswer(
     String name,
     boolean hasData,
     boolean isOfReader,
-    boolean isOfProducer,
+    @Nullable Producer producer,
     @Nullable Offset position) {
   static StreamAnswer to(StreamRequest request) {
     return new StreamAnswer(
         request.name(),
         !request.action().body().isEmpty(),
         request.action() instanceof StreamRequest.StoreReader,
-        request.action() instanceof StreamRequest.Append append && append.producer() != null,
+        request.action() instanceof StreamRequest.Append append ? append.producer() : null,
         request.action() instanceof StreamRequest.StoreReader reader ? reader.offset() : null);
+  }
+
+  boolean isOfProducer() {
+    return producer != null;
   }
 
   /** Counts an outcome, and returns the response to it. */
@@ -47,13 +52,17 @@ record StreamAnswer(
       default -> measurement.finish(Outcome.REFUSED);
     }
     MutableHttpResponse<?> response =
-        isOfProducer && outcome instanceof StreamOutcome.Disabled
+        isOfProducer() && outcome instanceof StreamOutcome.Disabled
             ? StreamResponses.disabledForProducer()
             : StreamResponses.of(name, outcome, hasData, isOfReader);
     if (outcome instanceof StreamOutcome.Appended appended && appended.producer() != null) {
       Receipt receipt =
           new Receipt(appended.streamId(), node.cluster().history(), appended.producer());
       response.header(Receipt.HEADER, receipt.toString());
+    } else if (outcome instanceof StreamOutcome.Repeated && producer != null) {
+      // the append's stream is gone, so the receipt names no stream, and its check reports a loss
+      response.header(
+          Receipt.HEADER, new Receipt(0, node.cluster().history(), producer).toString());
     }
     return response;
   }

@@ -202,14 +202,23 @@ final class StreamRequestReader {
     StreamRequest.Append append =
         StreamInput.append(type, bytes, closes, producer, seq, ifMatch(), settings());
     StreamRequest.Create create = header(CREATE, json -> creation(json, type));
+    if (create != null && !append.stated().equals(StatedSettings.NONE)) {
+      throw ProblemException.invalid(
+          "beside %1$s, the stream's expiry, caps and retention belong into that header, such as %1$s: {\"ttl\":60}"
+              .formatted(CREATE));
+    }
     return create == null ? append : append.creating(create);
   }
 
   private static StreamRequest.Create creation(String json, @Nullable String typeOfData) {
+    JsonSpan object;
+    try {
+      object = JsonSpan.of(json.getBytes(UTF_8));
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException("it must be a JSON object, such as {\"ttl\":60}", e);
+    }
     return WritesReader.creation(
-        JsonSpan.of(json.getBytes(UTF_8)),
-        requireNonNullElse(typeOfData, MediaType.APPLICATION_JSON),
-        false);
+        object, requireNonNullElse(typeOfData, MediaType.APPLICATION_JSON), false);
   }
 
   private static Offset offsetIn(byte[] sent) {

@@ -95,6 +95,9 @@ public final class RecentAppends implements Repetitions {
     if (first == DigestQueue.ABSENT || orderOf(digests.ofSwept(row, producer)) > first) {
       return new Unseen(digest);
     }
+    if (producer.isMarked() && orderOf(digests.ofDeletion(row.name())) > first) {
+      return new Deleted();
+    }
     return new Repeated(orderOf(digests.ofSecond(row, producer)) < first);
   }
 
@@ -198,15 +201,24 @@ public final class RecentAppends implements Repetitions {
   void onApplied(Frame frame, StreamTable.Applied change) {
     StreamRow before = change.before();
     StreamRow after = change.after();
-    if (room == null || before == null || after == null || after.closed() || after.gone()) {
+    if (room == null || before == null) {
+      return;
+    }
+    if (after == null) {
+      add(digests.ofDeletion(change.name()), frame.last());
       return;
     }
     Producer producer = change.producer();
+    if (after.gone() || (after.closed() && (producer == null || !producer.isMarked()))) {
+      return;
+    }
     StreamBody body = change.appended();
     if (producer != null && body != null && producer.seq() <= 1) {
       AppendDigest known = takeUnapplied(frame.last().sequence());
       add(known == null ? digests.of(after, producer, body) : known, frame.last());
-    } else if (followsSweep && after.producers().size() < before.producers().size()) {
+    } else if (followsSweep
+        && !after.closed()
+        && after.producers().size() < before.producers().size()) {
       for (Producer earlier : before.producers()) {
         if (!earlier.isMarked() && after.producer(earlier.id()) == null) {
           add(digests.ofSwept(after, earlier), frame.last());

@@ -251,8 +251,10 @@ class SharedWriteTest {
         List.of("true", "{", "{\"call\":\"7\"}", "{\"callAgeMs\":1}", "{\"tll\":1}")) {
       Answer refused = api.post("/v1/stream/s", "[1]", "Replog-Create", bad);
       assertThat(refused.status()).as(bad).isEqualTo(400);
-      assertThat(refused.body()).contains("Replog-Create");
+      assertThat(refused.body()).contains("Replog-Create").doesNotContain("the body");
     }
+    assertThat(api.post("/v1/stream/s", "[1]", "Replog-Create", "{}", "Stream-TTL", "60").body())
+        .contains("belong into that header");
   }
 
   @Test

@@ -110,11 +110,22 @@ class CallsTest {
   }
 
   @Test
-  void aNewStreamTakesTheNumberThatAProducerHadInTheDeletedOne() {
-    var late = StreamRequests.creating(new Producer("p", 0, 5), "x", call(1, 10L));
+  void aStreamThatSomebodyCreatesAgainTakesNoRepetitionOfALibrary() {
+    var first = StreamRequests.produce("replog:" + "a".repeat(32), 7, 0, "x");
+    var commit = Commit.of(List.of(to("job", first), to("first", StreamRequests.append("debit"))));
+    write(founder, to("job", StreamRequests.put("")));
+    write(founder, commit);
+    delete(founder);
+    write(founder, to("job", StreamRequests.put("")));
+    scenario.converge();
+    takeOver();
 
-    assertStored(write(founder, to("job", late)));
-    assertStored(write(founder, to("job", StreamRequests.produce("p", 0, 6, "y"))));
+    assertThat(((Committed) write(standby, commit)).isRepeated()).isTrue();
+    assertThat(write(standby, to("job", first))).isEqualTo(REPEATED);
+    assertThat(standby.node().streams().row("first").end().n()).isOne();
+    assertThat(standby.node().streams().row("job").end().n()).isZero();
+    assertStored(
+        write(standby, to("job", StreamRequests.produce("replog:" + "a".repeat(32), 8, 0, "x"))));
   }
 
   @Test

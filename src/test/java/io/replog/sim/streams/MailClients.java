@@ -26,7 +26,6 @@ final class MailClients {
   static final String PREFIX = TransferInvariants.PREFIX + "mail-";
 
   private static final int ATTEMPTS = 3;
-  private static final int NAMES = 2;
 
   private final RandomGenerator random;
   private final LongSupplier millis;
@@ -54,7 +53,8 @@ final class MailClients {
   }
 
   void sendMail() {
-    attempt(mails++, PREFIX + random.nextInt(NAMES), random.nextBoolean(), millis.getAsLong(), 1);
+    int mail = mails++;
+    attempt(mail, PREFIX + mail, random.nextBoolean(), millis.getAsLong(), 1);
   }
 
   /** Takes the next committed entry. */
@@ -68,14 +68,10 @@ final class MailClients {
     }
   }
 
-  /**
-   * A mail has a number above 0, so only its call lets a stream take it. No repetition can then
-   * enter a stream that another mail has created, unless the master knows that it is new.
-   */
   private void attempt(int mail, String name, boolean isCommit, long sinceMillis, int number) {
     @Nullable Long age = number == 1 ? null : millis.getAsLong() - sinceMillis;
     Call call = new Call("%032x".formatted(mail), age);
-    var append = StreamRequests.creating(new Producer("mail" + mail, 0, 1), "mail" + mail, call);
+    var append = StreamRequests.creating(new Producer("mail" + mail, 0, 0), "mail" + mail, call);
     var write = new StreamRequest(name, append, null, null);
     master.accept(
         isCommit ? Commit.of(List.of(write)) : write,

@@ -68,6 +68,8 @@ public final class Meters {
   public static final String STREAMS_CACHE_MISSES = "replog.streams.cache.misses";
   public static final String STREAM_APPENDS = "replog.stream.appends";
   public static final String STREAM_BYTES = "replog.stream.appended.bytes";
+  public static final String FEED_CHANGES = "replog.feed.changes";
+  public static final String FEED_REQUESTS = "replog.feed.requests.open";
   public static final String STREAMS_DISK_FREE = "replog.streams.disk.free.bytes";
   public static final String STREAMS_DISK_RESERVE = "replog.streams.disk.reserve.bytes";
   public static final String STREAMS_DISK_WARNING = "replog.streams.disk.warning.bytes";

@@ -21,7 +21,7 @@ const CUT = 'The text is cut at its beginning. Press Older for more.';
 let pages = [''];
 let next = null;
 /**
- * The shown stream; null if there is none. It has {name, offset, text, isCut, state, behind, skipped, isStale}, and for
+ * The shown stream; null if there is none. It has {name, offset, text, isCut, state, behind, skipped, isStale, time}, and for
  * its older appends {type, pieces, note, isPaused, isLoading}.
  */
 let live = null;
@@ -124,17 +124,25 @@ async function readNewer(one) {
     if (isNew) Object.assign(one, { text: '', behind: 0, pieces: [], note: '' });
     one.type = headers.get('Content-Type') ?? '';
     const end = headers.get('Stream-Next-Offset');
-    if (isNew || end !== one.offset) {
+    const hasNews = isNew || end !== one.offset;
+    if (hasNews) {
       keep(one, { start: headers.get('Replog-Start-Offset'), bytes, length: textOf(one.type, bytes, KEPT, new TextDecoder()).length });
       showLast(one, KEPT);
     }
     one.offset = end;
     one.behind = headers.has('Stream-Up-To-Date') ? 0 : one.behind + 1;
     one.state = headers.has('Stream-Closed') ? 'closed' : 'live';
+    if (hasNews) one.time = await lastTime(one.name);
   } catch (refused) {
     one.state = refused.message;
     one.offset = null;
   }
+}
+
+/** Returns the time of a stream's last append; undefined if there is none, or if it has no time. */
+async function lastTime(name) {
+  const { body } = await ask(null, `v1/stream/${encodedName(name)}?last=1&show=appends`);
+  return body.appends[0]?.time;
 }
 
 /** Keeps the responses from which the shown text comes, so that older text can join it without a gap. */
@@ -205,7 +213,8 @@ function drawLive() {
   if (note.textContent !== said) note.textContent = said;
   text.classList.toggle('cut', Boolean(live?.isCut));
   show(byId('stream-state'), ...(live === null ? [h('span', { class: 'mute' }, 'Choose a stream to follow its content.')]
-    : [h('strong', {}, short(live.name, Infinity)), ' ', h('span', { class: 'mark' }, live.isPaused ? 'paused' : live.state)]));
+    : [h('strong', {}, short(live.name, Infinity)), ' ', h('span', { class: 'mark' }, live.isPaused ? 'paused' : live.state,
+      live.time && `, last append at ${live.time}`)]));
   const shown = short(live?.text ?? '', Infinity);
   if (text.textContent === shown) return;
   const fromEnd = text.scrollHeight - text.scrollTop;

@@ -164,6 +164,11 @@ public final class EntryCursor {
     return sequence;
   }
 
+  /** Returns the sequence of the last entry of the current frame. */
+  public long lastOfFrame() {
+    return sequence + left;
+  }
+
   public long epoch() {
     return epoch;
   }

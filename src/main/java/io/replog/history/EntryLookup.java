@@ -47,7 +47,7 @@ public final class EntryLookup implements Links.Lookup<RuntimeException> {
   public static final class OutOfReach extends RuntimeException {
     private final Reach needed;
 
-    private OutOfReach(Reach needed) {
+    OutOfReach(Reach needed) {
       super(null, null, false, false);
       this.needed = needed;
     }
@@ -117,6 +117,16 @@ public final class EntryLookup implements Links.Lookup<RuntimeException> {
     if (reach.isLong()) { // any other read would keep the room while it waits for a slower thread
       memory.accept(bytes);
     }
+  }
+
+  /** Returns a reader of stream entries in the order of the log, with the reach of this lookup. */
+  public StreamScan scan() {
+    return new StreamScan(whole, reach);
+  }
+
+  /** Returns a search in the timestamps of the log, with the reach of this lookup. */
+  public LogTimes times() {
+    return new LogTimes(whole, reach);
   }
 
   public Result<byte[]> find(long sequence) {

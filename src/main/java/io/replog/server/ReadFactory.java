@@ -9,6 +9,7 @@ import io.replog.node.claim.ClaimLimits;
 import io.replog.node.claim.Claims;
 import io.replog.node.local.NodeLoop;
 import io.replog.node.read.ChangeJournal;
+import io.replog.node.read.FeedWaiters;
 import io.replog.node.read.IsolationWatch;
 import io.replog.node.read.MasterCalls;
 import io.replog.node.read.MasterContact;
@@ -57,5 +58,10 @@ public final class ReadFactory {
   @Singleton
   IsolationWatch isolationWatch(Node node, Loop loop, ReadIndex readIndex, Detection detection) {
     return new IsolationWatch(node, loop.thread(), readIndex, detection.unhealthy());
+  }
+
+  @Singleton
+  FeedWaiters feedWaiters(Node node, Loop loop) {
+    return new FeedWaiters(node, loop.thread()::execute);
   }
 }

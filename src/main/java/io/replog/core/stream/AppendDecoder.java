@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class AppendDecoder {
   private static final int MAX_DIGITS = 18;
   private static final int SUM_DIGITS = 8;
+  private static final String TIME = " time=";
 
   private final byte[] payload;
   private int at;
@@ -49,12 +50,16 @@ final class AppendDecoder {
       isUsual &= distance > 0;
       links.add(sequence - distance);
     }
+    boolean hasTime = isAt(TIME);
+    long time = hasTime ? number(TIME) : 0;
     if (isUsual && peek() == '\n') {
       ByteBuffer body = ByteBuffer.wrap(payload).slice(at + 1, payload.length - at - 1);
-      return new Append(name, new Offset(n, sum), bytes, links, RowChange.NONE, false, 0, body);
+      return new Append(
+          name, new Offset(n, sum), bytes, links, RowChange.NONE, false, 0, body, time);
     } else if (isUsual && peek() == ' ' && linkCount > 0) {
       EntryHeader rest = EntryHeader.parseFields("append", name, payload, at + 1);
-      return EntryCodec.readAppend(rest, new Offset(n, sum), bytes, links);
+      return EntryCodec.readAppend(
+          rest, new Offset(n, sum), bytes, links, hasTime ? time : rest.number("time"));
     }
     return null;
   }
@@ -89,6 +94,14 @@ final class AppendDecoder {
     }
     isUsual &= at - begin == SUM_DIGITS;
     return sum;
+  }
+
+  private boolean isAt(String text) {
+    boolean matches = at + text.length() <= payload.length;
+    for (int i = 0; matches && i < text.length(); i++) {
+      matches = payload[at + i] == text.charAt(i);
+    }
+    return matches;
   }
 
   private boolean expect(String text) {

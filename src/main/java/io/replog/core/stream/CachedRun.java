@@ -14,8 +14,8 @@ final class CachedRun {
   /** This object, the headers of its arrays, and its entries in the maps of the cache. */
   private static final int OVERHEAD_BYTES = 256;
 
-  /** The end and the sum of an append. */
-  private static final int INDEX_BYTES = 2 * Integer.BYTES;
+  /** The end, the sum and the time of an append. */
+  private static final int INDEX_BYTES = 2 * Integer.BYTES + Long.BYTES;
 
   /**
    * The position after {@code n} appends of a stream. The anchor stands for the stream: no other
@@ -49,6 +49,7 @@ final class CachedRun {
   private final int separator;
   private byte[] data = {};
   private int[] index = {};
+  private long[] times = {};
   private int count;
 
   CachedRun(StreamRow row, Offset before, long bytesBefore) {
@@ -63,14 +64,14 @@ final class CachedRun {
   }
 
   long memoryBytes() {
-    return OVERHEAD_BYTES + data.length + (long) Integer.BYTES * index.length;
+    return OVERHEAD_BYTES + data.length + (long) INDEX_BYTES * times.length;
   }
 
   boolean hasRoomFor(int length) {
     return count == 0 || position(end()) + count * INDEX_BYTES + length <= MAX_BYTES;
   }
 
-  void add(byte[] append, int sum) {
+  void add(byte[] append, int sum, long timeMillis) {
     int from = position(end());
     int to = from + separator + append.length;
     if (to > data.length) {
@@ -78,18 +79,25 @@ final class CachedRun {
     }
     if (2 * count == index.length) {
       index = Arrays.copyOf(index, Math.max(2, 2 * index.length));
+      times = Arrays.copyOf(times, index.length / 2);
     }
     Arrays.fill(data, from, from + separator, (byte) ',');
     System.arraycopy(append, 0, data, from + separator, append.length);
     index[2 * count] = to;
     index[2 * count + 1] = sum;
-    count++;
+    times[count++] = timeMillis;
   }
 
   /** Frees the room for further appends. */
   void shrink() {
     data = Arrays.copyOf(data, position(end()));
     index = Arrays.copyOf(index, 2 * count);
+    times = Arrays.copyOf(times, count);
+  }
+
+  /** Returns the time of append {@code n}, which this run has. */
+  long timeMillis(long n) {
+    return times[within(n) - 1];
   }
 
   Offset offset(long n) {
@@ -117,7 +125,9 @@ final class CachedRun {
   void itemize(long from, long to, int at, List<Page.Item> items) {
     int shift = at + separator - position(from);
     for (long n = Math.max(from, start.n()); n < Math.min(to, end()); n++) {
-      items.add(new Page.Item(offset(n + 1), position(n) + shift, (int) length(n, n + 1)));
+      items.add(
+          new Page.Item(
+              offset(n + 1), timeMillis(n + 1), position(n) + shift, (int) length(n, n + 1)));
     }
   }
 

@@ -191,6 +191,7 @@ final class EntryCodec {
     EntryHeader out = EntryHeader.of(kind, append.name(), append.text());
     writeEnd(out, append.end(), append.bytes());
     out.put("back", distances(append.links(), sequence));
+    out.putUnlessZero("time", Math.max(0, append.timeMillis()));
     writeChange(out, append.change());
     out.putFlag("base64", append.base64());
     out.putUnlessZero("parts", append.parts());
@@ -199,17 +200,26 @@ final class EntryCodec {
 
   private static Append readAppend(EntryHeader in, long sequence) {
     long bytes = EntryHeader.parseNumber(in.required("bytes"));
-    return readAppend(in, readEnd(in), bytes, sequences(in.optional("back"), sequence));
+    List<Long> links = sequences(in.optional("back"), sequence);
+    return readAppend(in, readEnd(in), bytes, links, in.number("time"));
   }
 
   /** Reads the optional fields of an append. */
-  static Append readAppend(EntryHeader in, Offset end, long bytes, List<Long> links) {
+  static Append readAppend(EntryHeader in, Offset end, long bytes, List<Long> links, long time) {
     long parts = in.number("parts");
     if (links.size() != Tail.linkCount(end.n()) || parts > Integer.MAX_VALUE) {
       throw new IllegalArgumentException("wrong links or parts");
     }
     return new Append(
-        in.name(), end, bytes, links, readChange(in), in.hasFlag("base64"), (int) parts, in.body());
+        in.name(),
+        end,
+        bytes,
+        links,
+        readChange(in),
+        in.hasFlag("base64"),
+        (int) parts,
+        in.body(),
+        time);
   }
 
   private static EntryHeader writeChange(EntryHeader out, RowChange change) {

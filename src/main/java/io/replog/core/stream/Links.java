@@ -32,7 +32,7 @@ public final class Links<E extends Exception> {
 
   private static final int APPENDS_PER_LOOK_AT_CLOCK = 8;
 
-  private static final String GONE = "the log no longer has this part of the stream";
+  static final String GONE = "the log no longer has this part of the stream";
   static final String FORGOTTEN = "the stream has a cap or was cut, and no longer has this part";
 
   /** The committed log. */
@@ -75,6 +75,7 @@ public final class Links<E extends Exception> {
    * @param next the offset after the last one, which is the row's end if no more follow
    * @param bytesUpToNext the length of all appends of the stream before that offset
    * @param ends the offset after each append
+   * @param times the {@link Append#timeMillis} of each
    * @param firstSequence the first entry of the first append; 0 if there is none
    * @param lastSequence the last entry of the last append; 0 if there is none
    */
@@ -84,10 +85,11 @@ public final class Links<E extends Exception> {
       Offset next,
       long bytesUpToNext,
       List<Offset> ends,
+      List<Long> times,
       long firstSequence,
       long lastSequence) {
     private static Page empty(Offset at, long bytesUpToThere) {
-      return new Page(List.of(), at, at, bytesUpToThere, List.of(), 0, 0);
+      return new Page(List.of(), at, at, bytesUpToThere, List.of(), List.of(), 0, 0);
     }
   }
 
@@ -112,10 +114,15 @@ public final class Links<E extends Exception> {
   }
 
   /** Consecutive appends, the newest first. */
-  private record Run(List<byte[]> appends, List<Offset> ends) {
+  private record Run(List<byte[]> appends, List<Offset> ends, List<Long> times) {
+    Run() {
+      this(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    }
+
     void add(Loaded older) {
       appends.add(older.body().data());
       ends.add(older.append().end());
+      times.add(older.append().timeMillis());
     }
   }
 
@@ -266,7 +273,7 @@ public final class Links<E extends Exception> {
       throws UnreadableStreamException, E {
     Offset end = newest.append().end();
     long lastSequence = find(end.n());
-    Run run = new Run(new ArrayList<>(), new ArrayList<>());
+    Run run = new Run();
     Loaded oldest = newest;
     long sequence = lastSequence;
     long room = maxBytes;
@@ -300,6 +307,7 @@ public final class Links<E extends Exception> {
         end,
         newest.append().bytes(),
         run.ends().reversed(),
+        run.times().reversed(),
         sequence - oldest.append().parts(),
         lastSequence);
   }
@@ -342,6 +350,7 @@ public final class Links<E extends Exception> {
     long count = halvedToFit(before, most, limit, maxBytes / Math.max(1, first.body().length()));
     List<byte[]> appends = new ArrayList<>(List.of(first.body().data()));
     List<Offset> ends = new ArrayList<>(List.of(first.append().end()));
+    List<Long> times = new ArrayList<>(List.of(first.append().timeMillis()));
     BooleanSupplier deadline = log.deadline();
     long reached = before + 1;
     // Links lead backwards, so a page that may end early grows in runs. Its first run always ends.
@@ -358,13 +367,14 @@ public final class Links<E extends Exception> {
       }
       appends.addAll(run.appends().reversed());
       ends.addAll(run.ends().reversed());
+      times.addAll(run.times().reversed());
       reached = to;
       width = Math.min(2 * width, MAX_RUN_APPENDS);
     }
     long bytes = reached == before + 1 ? first.append().bytes() : bytesUpTo(reached);
     long firstSequence = find(before + 1) - first.append().parts();
     return new Page(
-        appends, first.start(), ends.getLast(), bytes, ends, firstSequence, find(reached));
+        appends, first.start(), ends.getLast(), bytes, ends, times, firstSequence, find(reached));
   }
 
   /**
@@ -394,7 +404,7 @@ public final class Links<E extends Exception> {
    */
   private @Nullable Run run(long before, long last, @Nullable BooleanSupplier deadline)
       throws UnreadableStreamException, E {
-    Run run = new Run(new ArrayList<>(), new ArrayList<>());
+    Run run = new Run();
     long sequence = 0;
     for (long n = last; n > before; n--) {
       if (deadline != null

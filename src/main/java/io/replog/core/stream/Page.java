@@ -12,6 +12,7 @@ import java.util.List;
  * @param bytesUpToNext the length of all appends of the stream before that offset
  * @param reached a sequence at or before that of the last append
  * @param isFromArchive whether the read of this page has needed the archive
+ * @param firstMillis the {@link StreamEntry.Append#timeMillis} of the first append; 0 without any
  * @param items the single appends; empty unless the page is {@link #itemized}
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared or changed
@@ -23,10 +24,10 @@ public record Page(
     long bytesUpToNext,
     long reached,
     boolean isFromArchive,
+    long firstMillis,
     List<Item> items) {
-
-  /** One append: the offset after it, and its place in the body. */
-  public record Item(Offset end, int from, int length) {}
+  /** One append: the offset after it, its time, and its place in the body. */
+  public record Item(Offset end, long timeMillis, int from, int length) {}
 
   /** Returns the empty page at the end of a stream. */
   public static Page atEnd(StreamRow row) {
@@ -38,6 +39,7 @@ public record Page(
         row.tail().bytes(),
         0,
         false,
+        0,
         List.of());
   }
 
@@ -52,7 +54,8 @@ public record Page(
     int at = 0;
     for (byte[] data : read.appends()) {
       at += isJson ? 1 : 0; // the bracket or a comma
-      items.add(new Item(read.ends().get(items.size()), at, data.length));
+      items.add(
+          new Item(read.ends().get(items.size()), read.times().get(items.size()), at, data.length));
       at += data.length;
     }
     return of(read, isJson, isFromArchive, items);
@@ -67,6 +70,7 @@ public record Page(
         read.bytesUpToNext(),
         read.lastSequence(),
         isFromArchive,
+        read.times().isEmpty() ? 0 : read.times().getFirst(),
         items);
   }
 

@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.stream.IntStream;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -22,6 +23,10 @@ public final class StreamBody {
 
   private static final int CRC32C_POLYNOMIAL = 0x82f63b78;
   private static final int INVERSE_OF_X = (CRC32C_POLYNOMIAL << 1) | 1;
+
+  /** The inverses of x, x², x⁴ and so on. */
+  private static final int[] INVERSE_POWERS =
+      IntStream.iterate(INVERSE_OF_X, power -> multiply(power, power)).limit(Long.SIZE).toArray();
 
   private final List<ByteBuffer> parts;
   private final boolean base64;
@@ -142,10 +147,8 @@ public final class StreamBody {
    */
   int sumBefore(int sum) {
     int share = sum ^ sumAfter(0);
-    int factor = INVERSE_OF_X;
-    for (long bits = Integer.SIZE + (long) Byte.SIZE * storedBytes(); bits > 0; bits >>= 1) {
-      share = (bits & 1) == 0 ? share : multiply(share, factor);
-      factor = multiply(factor, factor);
+    for (long bits = Integer.SIZE + (long) Byte.SIZE * storedBytes(); bits > 0; bits &= bits - 1) {
+      share = multiply(share, INVERSE_POWERS[Long.numberOfTrailingZeros(bits)]);
     }
     return Integer.reverseBytes(share);
   }

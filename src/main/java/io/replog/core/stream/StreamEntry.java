@@ -47,6 +47,8 @@ public sealed interface StreamEntry {
    * @param links sequences of earlier appends, the nearest first
    * @param parts number of {@link Part} entries directly before this one
    * @param text the stored body, or its last piece
+   * @param timeMillis the timestamp of the frame in which a master first wrote this append; 0 if
+   *     version 0.13.0 or an earlier one did
    */
   record Append(
       String name,
@@ -56,8 +58,13 @@ public sealed interface StreamEntry {
       RowChange change,
       boolean base64,
       int parts,
-      ByteBuffer text)
-      implements StreamEntry {}
+      ByteBuffer text,
+      long timeMillis)
+      implements StreamEntry {
+    Append at(long millis) {
+      return new Append(name, end, bytes, links, change, base64, parts, text, millis);
+    }
+  }
 
   /** Repeats an append without changing the table. Links may lead to it. Nothing writes it yet. */
   record Copy(Append append) implements StreamEntry {

@@ -60,7 +60,8 @@ public final class StreamFrame {
             change,
             body.isBase64(),
             parts.size() - 1,
-            parts.getLast()),
+            parts.getLast(),
+            0),
         row);
   }
 
@@ -96,6 +97,12 @@ public final class StreamFrame {
     next.callIds.forEach((index, id) -> callIds.put(size() + index, id));
     entries.addAll(next.entries);
     rows.putAll(next.rows);
+  }
+
+  /** Gives every append the timestamp that the frame will have. */
+  public void stamp(long millis) {
+    entries.replaceAll(
+        entry -> entry instanceof StreamEntry.Append append ? append.at(millis) : entry);
   }
 
   /** Returns the number of entries so far. */

@@ -23,7 +23,7 @@ public final class Cors {
           + " Stream-TTL, Stream-Expires-At, Stream-SSE-Data-Encoding, Producer-Epoch,"
           + " Producer-Seq, Producer-Expected-Seq, Producer-Received-Seq, Replog-Skipped,"
           + " Replog-Max-Appends, Replog-Max-Bytes, Replog-Max-Age, Replog-Receipt,"
-          + " Replog-Start-Offset";
+          + " Replog-Start-Offset, Replog-Stream-Id";
 
   // Netty copies an AsciiString as a whole, and a String character by character.
   private static final AsciiString SANDBOX = AsciiString.cached("sandbox");

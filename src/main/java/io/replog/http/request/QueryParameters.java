@@ -51,7 +51,8 @@ public final class QueryParameters {
     }
   }
 
-  private static QueryParameters of(Map<String, List<String>> given, List<String> allowed) {
+  /** Like {@link #of(HttpRequest, List)}, for the values of each name. */
+  public static QueryParameters of(Map<String, List<String>> given, List<String> allowed) {
     Map<String, String> values = new LinkedHashMap<>();
     given.forEach(
         (spelled, all) -> {

@@ -5,8 +5,21 @@ import java.time.Instant;
 import java.time.OffsetDateTime;
 import java.time.ZoneOffset;
 
-/** Parses the times in requests. */
+/** Parses the times in requests, and formats those of appends. */
 public final class Rfc3339 {
+  private static final int MINUTE_MILLIS = 60_000;
+
+  /** A minute since 1970, with the text before its seconds. */
+  private record Minute(long number, String text) {
+    static Minute of(long number) {
+      String whole = Instant.ofEpochMilli(number * MINUTE_MILLIS).toString();
+      return new Minute(number, whole.substring(0, whole.length() - "00Z".length()));
+    }
+  }
+
+  /** A page has thousands of times, and most share their minute with the previous one. */
+  private static volatile Minute lastMinute = Minute.of(0);
+
   private Rfc3339() {}
 
   /**
@@ -22,6 +35,17 @@ public final class Rfc3339 {
   /** Like {@link #millis}, but rounds up, for what must not happen before its time. */
   public static long millisRoundedUp(String subject, String time) {
     return Math.max(0, parse(subject, time).plusNanos(999_999).toEpochMilli());
+  }
+
+  /** Formats a time in UTC. It always has three decimals, so that the texts sort like the times. */
+  public static String format(long millis) {
+    Minute minute = lastMinute;
+    if (minute.number() != Math.floorDiv(millis, MINUTE_MILLIS)) {
+      minute = Minute.of(Math.floorDiv(millis, MINUTE_MILLIS));
+      lastMinute = minute;
+    }
+    String digits = Integer.toString(100_000 + Math.floorMod(millis, MINUTE_MILLIS));
+    return minute.text() + digits.substring(1, 3) + '.' + digits.substring(3) + 'Z';
   }
 
   private static Instant parse(String subject, String time) {

@@ -9,6 +9,7 @@ import io.replog.core.stream.StreamRow;
 import io.replog.http.problem.Json;
 import io.replog.http.problem.Problem;
 import io.replog.http.read.ListResponses;
+import io.replog.http.request.Rfc3339;
 import io.replog.http.stream.ReadResult.Data;
 import io.replog.http.stream.ReadResult.Refused;
 import java.nio.ByteBuffer;
@@ -62,6 +63,9 @@ public final class JsonPages {
     String separator = "";
     for (Page.Item item : page.items()) {
       text.append(separator).append("{\"offset\":\"").append(item.end());
+      if (item.timeMillis() != 0) {
+        text.append("\",\"time\":\"").append(Rfc3339.format(item.timeMillis()));
+      }
       body.add(text.append(isJson ? "\",\"messages\":[" : "\",\"base64\":\"").toString());
       ByteBuffer data = ByteBuffer.wrap(page.body(), item.from(), item.length());
       if (isJson) {
@@ -106,7 +110,7 @@ public final class JsonPages {
         "from",
         switch (result.from()) {
           case Start.At(Offset at) -> at.equals(Offset.BEGINNING) ? "-1" : at.toString();
-          case Start.Last _, Start.Before _ -> "now";
+          case Start.Last _, Start.Before _, Start.Since _ -> "now";
         });
     switch (result) {
       case Data data -> {
@@ -114,6 +118,9 @@ public final class JsonPages {
         json.writeStringProperty("next", data.page().next().toString());
         json.writeBooleanProperty("upToDate", data.isUpToDate());
         json.writeBooleanProperty("closed", data.isClosed());
+        if (data.page().firstMillis() != 0) {
+          json.writeStringProperty("time", Rfc3339.format(data.page().firstMillis()));
+        }
         if (!data.row().isJson()) {
           json.writeStringProperty("contentType", data.row().settings().contentType());
         }

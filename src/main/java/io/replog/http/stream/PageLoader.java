@@ -85,6 +85,11 @@ public final class PageLoader implements Cancellable {
 
   /** Completes on any thread; perhaps never, once the loader is closed. */
   CompletableFuture<Page> load(StreamRow row, Start from, int maxAppends) {
+    if (from instanceof Start.Since(long millis)) {
+      return pages
+          .startOf(row, millis, () -> !isClosed)
+          .thenCompose(start -> load(row, start, maxAppends));
+    }
     return attempt(
         () ->
             pages.read(

@@ -14,6 +14,9 @@ public sealed interface Start {
   /** So many appends before the end, which only a confirmed row tells. */
   record Last(long appends) implements Start {}
 
+  /** With the first append of this time or a later one, or else at the end. */
+  record Since(long millis) implements Start {}
+
   /** Up to so many appends before a position, at which the page ends. */
   record Before(long appends, Start end) implements Start {}
 
@@ -21,7 +24,7 @@ public sealed interface Start {
   static boolean needsEnd(Start start) {
     return switch (start) {
       case At _ -> false;
-      case Last _ -> true;
+      case Last _, Since _ -> true;
       case Before(_, Start end) -> needsEnd(end);
     };
   }

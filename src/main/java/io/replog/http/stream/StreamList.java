@@ -9,6 +9,7 @@ import io.replog.core.stream.StreamSummary;
 import io.replog.http.problem.Json;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -119,6 +120,7 @@ final class StreamList {
     writeCap(json, "maxAppends", settings.caps().appends());
     writeCap(json, "maxBytes", settings.caps().bytes());
     writeCap(json, "maxAgeSeconds", settings.caps().seconds());
+    json.writeStringProperty("id", HexFormat.of().toHexDigits(stream.id()));
   }
 
   private static void writeReaders(

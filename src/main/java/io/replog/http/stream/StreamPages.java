@@ -7,6 +7,7 @@ import io.replog.core.stream.Page;
 import io.replog.core.stream.ReadCache;
 import io.replog.core.stream.ReadCache.Request;
 import io.replog.core.stream.Receipt;
+import io.replog.core.stream.SinceSearch;
 import io.replog.core.stream.StreamRow;
 import io.replog.core.stream.UnreadableStreamException;
 import io.replog.history.EntryLookup;
@@ -31,8 +32,8 @@ public final class StreamPages {
 
   private record Key(String name, int id, Offset from, Floor floor) {}
 
-  private interface Walk {
-    Page through(EntryLookup entries) throws UnreadableStreamException;
+  private interface Walk<T> {
+    T through(EntryLookup entries) throws UnreadableStreamException;
   }
 
   private final ReadableLog log;
@@ -75,6 +76,7 @@ public final class StreamPages {
         switch (start) {
           case Start.Last(long last) -> new Request(row, null, last, maxAppends, maxBytes);
           case Start.At(Offset from) -> new Request(row, from, 0, maxAppends, maxBytes);
+          case Start.Since _ -> throw new IllegalArgumentException("startOf resolves a time");
           case Start.Before(long appends, Start position) -> {
             Offset end = position instanceof Start.At(Offset at) ? at : row.end();
             yield Request.endingAt(row, end, (int) Math.min(appends, maxAppends), maxBytes);
@@ -85,6 +87,11 @@ public final class StreamPages {
     return cached == null
         ? walk(request, reserve, isWanted)
         : CompletableFuture.completedFuture(cached);
+  }
+
+  /** Finds the first append of a time. After each step, the search queues up behind other reads. */
+  CompletableFuture<Start> startOf(StreamRow row, long millis, BooleanSupplier isWanted) {
+    return search(row, millis, new SinceSearch.Step(0, false), isWanted);
   }
 
   /**
@@ -114,7 +121,7 @@ public final class StreamPages {
       int history,
       LongConsumer reserve,
       BooleanSupplier isWanted) {
-    Walk check =
+    Walk<Page> check =
         entries -> {
           receipt.check(row, offset, history, entries);
           return Page.atEnd(row);
@@ -122,14 +129,25 @@ public final class StreamPages {
     return walk(row, Long.MAX_VALUE, check, reserve, isWanted); // most checks need no entry
   }
 
-  private CompletableFuture<Page> walk(
-      Request request, LongConsumer reserve, BooleanSupplier isWanted) {
-    Walk read = entries -> cache.read(request, entries);
-    return walk(request.row(), request.neededSequence(), read, reserve, isWanted);
+  private CompletableFuture<Start> search(
+      StreamRow row, long millis, SinceSearch.Step last, BooleanSupplier isWanted) {
+    if (last.isFinal()) {
+      return CompletableFuture.completedFuture(new Start.Last(row.end().n() - last.skipped()));
+    }
+    Walk<SinceSearch.Step> step =
+        entries -> SinceSearch.step(row, millis, last.skipped(), entries.times(), entries);
+    return walk(row, row.tail().first(), step, _ -> {}, isWanted)
+        .thenCompose(next -> search(row, millis, next, isWanted));
   }
 
   private CompletableFuture<Page> walk(
-      StreamRow row, long needed, Walk walk, LongConsumer reserve, BooleanSupplier isWanted) {
+      Request request, LongConsumer reserve, BooleanSupplier isWanted) {
+    Walk<Page> read = entries -> cache.read(request, entries);
+    return walk(request.row(), request.neededSequence(), read, reserve, isWanted);
+  }
+
+  private <T> CompletableFuture<T> walk(
+      StreamRow row, long needed, Walk<T> walk, LongConsumer reserve, BooleanSupplier isWanted) {
     return log.walk(
         needed,
         entries -> {

@@ -11,6 +11,7 @@ import io.replog.core.stream.Receipt;
 import io.replog.http.follow.EventSourceRetry;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.QueryParameters;
+import io.replog.http.request.Rfc3339;
 import io.replog.http.response.GzipChunks;
 import java.time.Instant;
 import java.util.List;
@@ -137,9 +138,16 @@ record StreamQuery(
   private static Start start(QueryStringDecoder target, Mode mode) {
     String offset = parameter(target, "offset");
     String last = parameter(target, "last");
+    String since = parameter(target, "since");
+    if (since != null && last != null) {
+      throw ProblemException.invalid("the parameters \"since\" and \"last\" exclude each other");
+    }
     // a client keeps the parameters of its URL, and adds -1 at first and then its position
-    if (last != null && (offset == null || offset.equals("-1"))) {
+    boolean hasPosition = offset != null && !offset.equals("-1");
+    if (last != null && !hasPosition) {
       return new Start.Last(count(last));
+    } else if (since != null && !hasPosition) {
+      return since(since);
     }
     if (offset == null && mode != Mode.PAGE) {
       throw ProblemException.invalid(
@@ -149,7 +157,7 @@ record StreamQuery(
   }
 
   private static Start before(QueryStringDecoder target, String before) {
-    for (String other : List.of("offset", "limit", "live")) {
+    for (String other : List.of("offset", "limit", "live", "since")) {
       if (parameter(target, other) != null) {
         throw ProblemException.invalid(
             "the parameters \"before\" and \"" + other + "\" exclude each other");
@@ -161,6 +169,14 @@ record StreamQuery(
           "the parameter \"before\" needs \"last\" with the number of appends, such as last=50");
     }
     return new Start.Before(count(last), Start.parse("parameter \"before\"", before));
+  }
+
+  private static Start since(String time) {
+    try {
+      return new Start.Since(Rfc3339.millis("parameter \"since\"", time));
+    } catch (IllegalArgumentException e) {
+      throw ProblemException.invalid(String.valueOf(e.getMessage()));
+    }
   }
 
   private static long count(String last) {

@@ -25,6 +25,7 @@ import io.replog.http.stream.StreamQuery.Mode;
 import io.replog.trust.Scope;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.HexFormat;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 
@@ -94,7 +95,8 @@ final class StreamRead {
             .header(HttpHeaders.CONTENT_TYPE, row.settings().contentType())
             .header(HttpHeaders.CACHE_CONTROL, "no-store")
             .header(HttpHeaders.VARY, HttpHeaders.ACCEPT_ENCODING)
-            .header("Stream-Next-Offset", row.end().toString());
+            .header("Stream-Next-Offset", row.end().toString())
+            .header("Replog-Stream-Id", HexFormat.of().toHexDigits(row.id()));
     CapHeaders.echo(row.settings().caps(), response);
     Long ttl = row.settings().ttlSeconds();
     if (ttl != null) {

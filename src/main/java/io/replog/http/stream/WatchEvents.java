@@ -17,7 +17,6 @@ import io.replog.trust.Scope;
 import java.io.ByteArrayOutputStream;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -100,10 +99,7 @@ final class WatchEvents implements ChunkSource {
   private static void write(JsonGenerator json, WatchEvent event) {
     json.writeStartObject();
     switch (event) {
-      case WatchEvent.Present(StreamSummary stream) -> {
-        StreamList.writeFields(json, stream);
-        json.writeStringProperty("id", HexFormat.of().toHexDigits(stream.id()));
-      }
+      case WatchEvent.Present(StreamSummary stream) -> StreamList.writeFields(json, stream);
       case WatchEvent.Deleted(String name) -> json.writeStringProperty("name", name);
       case WatchEvent.Synced() -> {}
     }

@@ -43,8 +43,14 @@ record ActiveLog(
   }
 
   @Override
-  public Cancellable append(AppendRequest request, Consumer<AppendOutcome> onResult) {
-    return faults.append(request, onResult);
+  public long timestamp() {
+    return appends.timestamp();
+  }
+
+  @Override
+  public Cancellable append(
+      AppendRequest request, long timestamp, Consumer<AppendOutcome> onResult) {
+    return faults.append(request, timestamp, onResult);
   }
 
   @Override

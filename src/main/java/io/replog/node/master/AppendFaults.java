@@ -16,8 +16,12 @@ import java.util.function.Consumer;
  */
 record AppendFaults(FaultGate faults, Appends appends) {
   Cancellable append(AppendRequest request, Consumer<AppendOutcome> onResult) {
+    return append(request, appends.timestamp(), onResult);
+  }
+
+  Cancellable append(AppendRequest request, long timestamp, Consumer<AppendOutcome> onResult) {
     if (!faults.shouldFail()) {
-      return appends.assignSequence(request, onResult);
+      return appends.assignSequence(request, timestamp, onResult);
     }
     if (!faults.faults().errorAfterWrite()) {
       onResult.accept(new Injected(false));
@@ -37,6 +41,7 @@ record AppendFaults(FaultGate faults, Appends appends) {
     Cancellable handle =
         appends.assignSequence(
             storedHere,
+            timestamp,
             outcome -> onResult.accept(outcome instanceof Appended ? new Injected(true) : outcome));
     appends.steps().onInjectedError(sequence);
     return handle;

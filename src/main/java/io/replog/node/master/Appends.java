@@ -335,7 +335,11 @@ final class Appends {
    * the log.
    */
   Node.Cancellable assignSequence(AppendRequest request, Consumer<AppendOutcome> onResult) {
-    long timestamp = timestamp();
+    return assignSequence(request, timestamp(), onResult);
+  }
+
+  Node.Cancellable assignSequence(
+      AppendRequest request, long timestamp, Consumer<AppendOutcome> onResult) {
     long first = lastSequence + 1;
     Earlier identified = null;
     if (StreamImport.isImport(request)) {

@@ -30,8 +30,15 @@ public interface MasterLog {
   /** Returns the number of appends that wait for their write concern. */
   int waiting();
 
-  /** Gives a client's append the next sequence, unless an injected fault refuses it. */
-  Cancellable append(AppendRequest request, Consumer<AppendOutcome> onResult);
+  /** Returns the timestamp that an entry gets now. */
+  long timestamp();
+
+  /**
+   * Gives a client's append the next sequence, unless an injected fault refuses it.
+   *
+   * @param timestamp a result of {@link #timestamp} since the previous append
+   */
+  Cancellable append(AppendRequest request, long timestamp, Consumer<AppendOutcome> onResult);
 
   /** Gives the next sequence to an append that no client waits for. */
   void appendOwn(AppendRequest request, Consumer<AppendOutcome> onResult);

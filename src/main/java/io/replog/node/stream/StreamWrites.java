@@ -364,6 +364,8 @@ public final class StreamWrites {
 
   private Cancellable append(
       StreamRequest request, StreamRules.Write write, Consumer<StreamOutcome> onResult) {
+    long timestamp = log.timestamp();
+    write.frame().stamp(timestamp);
     AppendRequest append = toAppend(write.frame(), request.timeout(), request.token());
     Refusal refusal = refusal(request, append.frameBytes(), write.addedBytes());
     if (refusal != null) {
@@ -393,7 +395,7 @@ public final class StreamWrites {
     }
     long first = log.nextSequence();
     Cancellable handle =
-        log.append(append, outcome -> onResult.accept(outcomeOf(outcome, success)));
+        log.append(append, timestamp, outcome -> onResult.accept(outcomeOf(outcome, success)));
     boolean hasSequence = record(write.frame(), first, write.addedBytes());
     if (hasSequence) {
       context.localLog().streams().recent().onSequenced(log.nextSequence() - 1, write);

@@ -1,8 +1,10 @@
 package io.replog.storage.kept;
 
 import io.replog.core.Hash;
+import io.replog.core.stream.Prefixes;
 import io.replog.storage.kept.KeptMessages.Copies;
 import java.io.IOException;
+import java.lang.ref.SoftReference;
 import java.nio.file.NoSuchFileException;
 import java.util.Optional;
 import java.util.concurrent.Executor;
@@ -17,6 +19,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class KeptLog {
   private static final int CACHE_BYTES = 8 << 20;
+
+  /** Enough for two files. The garbage collector takes this cache when the heap runs short. */
+  private static final long SCAN_CACHE_BYTES =
+      Math.min(40 << 20, Runtime.getRuntime().maxMemory() / 9);
 
   /** The kept files in the archive. Its calls block, and may throw the archive's exceptions. */
   public interface Remote {
@@ -71,6 +77,7 @@ public final class KeptLog {
   private final KeptDirectory directory;
   private final LongSupplier logStart;
   private final KeptCache cache = new KeptCache(CACHE_BYTES);
+  private volatile SoftReference<@Nullable KeptCache> scanCache = new SoftReference<>(null);
   private volatile View view = new View(null, false);
   private volatile @Nullable Remote remote;
   private volatile @Nullable Secondaries secondaries;
@@ -209,6 +216,21 @@ public final class KeptLog {
   public <T extends @Nullable Object> T read(
       Catalog.File file, boolean mayUseArchive, Function<KeptFile, T> read) {
     return read.apply(new KeptFile(file.name(), file.bytes(), copies(file, mayUseArchive), cache));
+  }
+
+  /**
+   * Like {@link #read}, for the stream entries of some prefixes in the order of the log. Each page
+   * of such a read needs most blocks of the file again, so these reads have a cache of their own.
+   */
+  public KeptMatches matches(
+      Catalog.File file, boolean mayUseArchive, Prefixes prefixes, long from, long upTo) {
+    KeptCache blocks = scanCache.get();
+    if (blocks == null) {
+      blocks = new KeptCache(SCAN_CACHE_BYTES);
+      scanCache = new SoftReference<>(blocks);
+    }
+    return new KeptFile(file.name(), file.bytes(), copies(file, mayUseArchive), blocks)
+        .matches(prefixes, from, upTo);
   }
 
   /** Returns whether a read may find a file on a secondary or in the archive. */

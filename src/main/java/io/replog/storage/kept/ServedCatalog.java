@@ -47,6 +47,10 @@ public final class ServedCatalog {
     return catalog.files();
   }
 
+  public List<Catalog.File> filesFrom(long sequence) {
+    return catalog.filesFrom(sequence);
+  }
+
   public List<Catalog.File> localFiles() {
     return catalog.localFiles();
   }

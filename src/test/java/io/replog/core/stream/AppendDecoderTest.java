@@ -12,6 +12,8 @@ class AppendDecoderTest {
       List.of(
           "a n=1 bytes=3 sum=0123abcd\nabc",
           "chat/%C3%A4 n=12 bytes=160 sum=f0172e8d back=1,20,300\nx y\nz",
+          "a n=1 bytes=3 sum=0123abcd time=1896091200120\nabc",
+          "a n=3 bytes=9 sum=30172e8d back=7 time=1896091200120 used=5\nabc",
           "a n=3 bytes=9 sum=30172e8d back=7 producer=web-1,0,5 closed base64 parts=2\nAAAA");
   private static final List<String> INSERTED =
       List.of(
@@ -28,6 +30,7 @@ class AppendDecoderTest {
           "F",
           " back=1",
           " n=2",
+          " time=3",
           "9".repeat(17));
 
   /** A {@code copy} has the fields of an append, and only the general decoder reads it. */

@@ -78,6 +78,18 @@ class PrefixTokenTest {
   }
 
   @Test
+  void aFeedNeedsEveryPrefixWithinItsOwn() {
+    var written = new ScriptedStreams(api.node);
+    for (String name : List.of("café+/1", "café/1")) {
+      written.create(name, "text/plain");
+      written.append(name, "x");
+    }
+    String feed = "/v1/feed?prefix=caf%C3%A9%2B/";
+    assertThat(send(api, "GET", feed).body()).contains("café+/1").doesNotContain("café/1");
+    assertThat(send(api, "GET", feed + "&prefix=caf%C3%A9/").status()).isEqualTo(403);
+  }
+
+  @Test
   void everyRouteRefusesItButThoseOfItsOwnStreams() {
     for (Route route : RouteTable.ROUTES) {
       if (route.permission() != Permission.OPEN

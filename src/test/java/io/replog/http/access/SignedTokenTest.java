@@ -78,6 +78,21 @@ class SignedTokenTest {
   }
 
   @Test
+  void theFeedNeedsBothClaimsForEachPrefix() {
+    token =
+        TestJwt.sign(
+            "{'exp':%d,'replog':{'read':['users/ann/','chats/'],'list':['users/']}}"
+                .formatted(Instant.now().getEpochSecond() + 3600));
+    assertThat(send("GET", "/v1/feed?prefix=users/ann/").body())
+        .contains("users/ann/inbox")
+        .doesNotContain("chats");
+    assertThat(send("GET", "/v1/feed?prefix=users/ann/&prefix=chats/").body())
+        .contains("403", "replog.list");
+    assertThat(send("GET", "/v1/feed?prefix=users/").body()).contains("403", "replog.read");
+    assertThat(send("GET", "/v1/feed").status()).isEqualTo(403);
+  }
+
+  @Test
   void noCacheMayKeepWhatItReads() {
     for (String query : List.of("", "?last=1", "?offset=now", "?offset=-1&live=long-poll", "2")) {
       assertThat(send("GET", OWN + query).header("Cache-Control")).as(query).isEqualTo("no-store");

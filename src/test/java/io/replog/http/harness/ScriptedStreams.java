@@ -47,6 +47,9 @@ public final class ScriptedStreams implements StreamApi {
   private final FakeNode node;
   private int ids;
 
+  /** The applied sequence while the listeners get the changes of a frame; otherwise -1. */
+  private volatile long appliedBeforeFrame = -1;
+
   public ScriptedStreams(FakeNode node) {
     this.node = node;
     // the server has subscribed at its start
@@ -107,20 +110,23 @@ public final class ScriptedStreams implements StreamApi {
     change(frame -> frame.delete(name));
   }
 
-  private void change(Consumer<StreamFrame> entries) {
+  /** Appends and applies one frame. */
+  public void change(Consumer<StreamFrame> entries) {
     node.run(() -> apply(entries));
   }
 
   private synchronized void apply(Consumer<StreamFrame> entries) {
     StreamFrame frame = new StreamFrame(appliedSequence() + 1);
     entries.accept(frame);
+    appliedBeforeFrame = appliedSequence();
     var _ =
         node.outcome.apply(
             new AppendRequest(
                 frame.payloads(), new WriteConcern.Copies(1), true, null, null, StreamEntry.KEY));
-    for (Applied change : rows.apply(node.log().frameAt(appliedSequence()).orElseThrow())) {
+    for (Applied change : rows.apply(node.log().frameAt(appliedBeforeFrame + 1).orElseThrow())) {
       listeners.forEach(listener -> listener.changed(change));
     }
+    appliedBeforeFrame = -1;
     answerLookups();
   }
 
@@ -164,7 +170,8 @@ public final class ScriptedStreams implements StreamApi {
 
   @Override
   public long appliedSequence() {
-    return isInReplay ? 0 : node.log().lastSequence();
+    long before = appliedBeforeFrame;
+    return isInReplay ? 0 : before >= 0 ? before : node.log().lastSequence();
   }
 
   @Override

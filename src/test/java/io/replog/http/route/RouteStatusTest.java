@@ -84,6 +84,7 @@ class RouteStatusTest {
       POST /v1/poll?wait=0 {"streams":{"s":"-1"}}
       POST /v1/writes {"writes":[{"stream":"s","append":[1]}]}
       GET /v1/streams
+      GET /v1/feed
       GET,PUT,DELETE /v1/readers/r/s -1 text/plain
       GET,PUT /v1/readers/r/other/s -1 text/plain
       GET /v1/pools

@@ -45,7 +45,7 @@ class StreamListTest {
         .isEqualTo(
             """
             {"streams":[{"name":"chat/\\"1","contentType":"text/plain","appends":3,"bytes":4,\
-            "offset":"%s","closed":false,"ttlSeconds":60,"retention":"log",\
+            "offset":"%s","closed":false,"ttlSeconds":60,"retention":"log","id":"00000001",\
             "readers":[{"name":"mailer","offset":"%s","lag":2}]}],"next":null}\
             """
                 .formatted(end, first));

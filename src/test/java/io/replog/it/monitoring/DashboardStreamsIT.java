@@ -179,6 +179,7 @@ class DashboardStreamsIT {
     Locator older = page.locator("#stream-older");
     Locator note = page.locator("#stream-note");
     assertThat(text).containsText("é 49");
+    assertThat(page.locator("#stream-state")).containsText(Pattern.compile("last append at 20.*Z"));
     String fromEnd = "text => text.scrollHeight - text.scrollTop";
     text.evaluate("text => { text.scrollTop = 100; }");
     Object place = text.evaluate(fromEnd);

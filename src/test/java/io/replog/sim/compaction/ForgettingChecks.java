@@ -118,7 +118,7 @@ public record ForgettingChecks(ForgettingModel model, MemoryStore store, Splitta
   }
 
   /** Returns what a node with this directory reads. The copy of the store has no faults. */
-  WholeLog wholeLog(DataDirectory data) {
+  public WholeLog wholeLog(DataDirectory data) {
     Archive archive =
         new Archive(options(store.copy(), Runnable::run), data.log(), data::state, Runnable::run);
     KeptLog kept = new KeptLog(data.kept().directory(), data.log()::firstSequence);

@@ -57,6 +57,8 @@ public enum Hazard {
   JOBS,
   /** Clients commit transfers between streams, and the effects of jobs with their positions. */
   COMMITS,
+  /** Consumers read the feed, and are sometimes away for long. */
+  FEEDS,
   /** Outages and pauses that are longer than a TTL, in a {@link MishapRun}. */
   OUTAGES,
   /** Small disks of unequal sizes that streams fill, in a {@link MishapRun}. */

@@ -183,6 +183,22 @@ public record Profile(
       new Profile(
           "commits", 3, 3, Set.of(FAULTS, Hazard.FAILING_DISKS, STOPS, Hazard.COMMITS), LENGTH);
 
+  /** Has the consumers of the {@link Swarm} without compaction, so its runs are far shorter. */
+  static final Profile FEEDS =
+      new Profile(
+          "feeds",
+          3,
+          3,
+          Set.of(
+              FAULTS,
+              STOPS,
+              Hazard.TRIMS,
+              Hazard.CLOCKS,
+              Hazard.STREAMS,
+              Hazard.COMMITS,
+              Hazard.FEEDS),
+          Duration.ofSeconds(40));
+
   /** Has the lifetimes of the {@link Swarm} without compaction, so its runs are far shorter. */
   static final Profile LIFETIMES =
       new Profile(
@@ -225,7 +241,16 @@ public record Profile(
 
   private static Stream<Profile> known() {
     return Stream.of(
-            List.of(Swarm.PROFILE, LIFETIMES, WATCHES, IMPORTS, SHARED, JOBS, CALM_JOBS, COMMITS),
+            List.of(
+                Swarm.PROFILE,
+                LIFETIMES,
+                WATCHES,
+                IMPORTS,
+                SHARED,
+                JOBS,
+                CALM_JOBS,
+                COMMITS,
+                FEEDS),
             ALL,
             WITH_COMPACTION,
             WITH_ABSENCES,

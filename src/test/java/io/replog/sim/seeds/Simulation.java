@@ -5,6 +5,7 @@ import io.replog.core.Membership;
 import io.replog.node.NodeProbe;
 import io.replog.node.membership.ClusterEnvironment;
 import io.replog.sim.compaction.Rollouts;
+import io.replog.sim.feed.FeedClients;
 import io.replog.sim.harness.History;
 import io.replog.sim.harness.KeyedImports;
 import io.replog.sim.harness.NetworkConditions;
@@ -104,6 +105,7 @@ public final class Simulation {
   private final @Nullable KeyedImports imports;
   private final @Nullable JobClients jobs;
   private final @Nullable TransferClients transfers;
+  private final @Nullable FeedClients consumers;
   private final int clientCount;
   private final boolean steady;
   private long eventLimit;
@@ -241,6 +243,16 @@ public final class Simulation {
             ? new TransferClients(
                 clock, cluster, invariants.log(), random.split(), streams.counts())
             : null;
+    this.consumers =
+        profile.has(Hazard.FEEDS)
+            ? new FeedClients(
+                clock,
+                cluster,
+                invariants.log(),
+                swarm == null ? _ -> null : swarm::withArchive,
+                streams.counts(),
+                random.split())
+            : null;
     trace.note("seed " + seed + " " + profile + " " + shape);
   }
 
@@ -279,6 +291,9 @@ public final class Simulation {
       }
       if (watchers != null) {
         watchers.started(node);
+      }
+      if (consumers != null) {
+        consumers.started(node);
       }
     }
 
@@ -437,6 +452,9 @@ public final class Simulation {
     if (transfers != null) {
       transfers.start(profile.length());
     }
+    if (consumers != null) {
+      consumers.start(profile.length());
+    }
     until(profile.length().toNanos());
     nemesis.heal();
     if (swarm != null) {
@@ -507,6 +525,9 @@ public final class Simulation {
     if (swarm != null) {
       swarm.checkEnd();
       swarm.met().forEach(what -> streams.counts().put(what, 1L));
+    }
+    if (consumers != null) {
+      consumers.checkEnd();
     }
     if (profile.has(Hazard.ABSENCES)) {
       streams.counts().put("trim without a seat", invariants.trimsWithoutSeat());

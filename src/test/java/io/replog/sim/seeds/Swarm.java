@@ -14,6 +14,7 @@ import static io.replog.sim.seeds.Hazard.EXPIRY;
 import static io.replog.sim.seeds.Hazard.FAILING_DISKS;
 import static io.replog.sim.seeds.Hazard.FAILING_STEPS;
 import static io.replog.sim.seeds.Hazard.FAULTS;
+import static io.replog.sim.seeds.Hazard.FEEDS;
 import static io.replog.sim.seeds.Hazard.FORKS;
 import static io.replog.sim.seeds.Hazard.INJECTED_FAULTS;
 import static io.replog.sim.seeds.Hazard.JOBS;
@@ -65,7 +66,7 @@ public final class Swarm {
    * this list changes only the runs that draw it.
    */
   private static final List<Hazard> LAST_FEATURES =
-      List.of(LIFETIMES, WATCHES, KEYED_IMPORTS, SHARED_WRITES, JOBS, COMMITS);
+      List.of(LIFETIMES, WATCHES, KEYED_IMPORTS, SHARED_WRITES, JOBS, COMMITS, FEEDS);
 
   static final List<Hazard> FEATURES =
       Stream.concat(FIRST_FEATURES.stream(), LAST_FEATURES.stream()).toList();

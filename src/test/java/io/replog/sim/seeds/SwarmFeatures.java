@@ -3,6 +3,7 @@ package io.replog.sim.seeds;
 import io.replog.config.CompactionMode;
 import io.replog.core.Entry;
 import io.replog.core.Seat;
+import io.replog.history.WholeLog;
 import io.replog.node.api.CompactionApi;
 import io.replog.sim.compaction.FollowerInvariants;
 import io.replog.sim.compaction.ForgettingChecks;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a {@link Simulation} has only in the {@link Swarm}: the {@link ForgettingClients} with their
@@ -105,6 +107,11 @@ final class SwarmFeatures {
 
   Set<String> met() {
     return invariants.met;
+  }
+
+  /** Returns a node's log with a copy of the archive; null if the run has no archive. */
+  @Nullable WholeLog withArchive(SimNode node) {
+    return profile.has(Hazard.ARCHIVE) ? checks.wholeLog(node.directory()) : null;
   }
 
   void start(Nemesis nemesis) {

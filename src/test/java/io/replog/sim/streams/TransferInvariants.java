@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
  */
 public final class TransferInvariants {
   /** The {@link ForgettingModel} checks the data of streams with this prefix. */
-  public static final String PREFIX = ForgettingModel.PREFIX + "bank-";
+  public static final String PREFIX = ForgettingModel.PREFIX + "bank/";
 
   static final List<String> ACCOUNTS = IntStream.range(0, 3).mapToObj(i -> PREFIX + i).toList();
   static final String LEDGER = PREFIX + "ledger";

@@ -673,7 +673,7 @@ paths:
           in: query
           description: >-
             Watch the streams. The prefix must be empty or end with a slash. Excludes after and limit. The event stream has the
-            item of each existing stream with its id, and without readers, skipped and remainingBytes. The event synced follows
+            item of each existing stream, without readers, skipped and remainingBytes. The event synced follows
             that list once. After each change comes the event stream or deleted; changes that arrive together may give one event
           schema: {type: string, enum: [sse]}
       responses:
@@ -703,9 +703,72 @@ paths:
                         bytes: 812
                         offset: 0000000000000006-27e6437b
                         closed: false
+                        id: 5f0c91d2
                         readers: [{name: mailer, offset: 0000000000000004-0a1b2c3d, lag: 2}]
                     next: chat/42
         "400": {$ref: "#/components/responses/InvalidRequest"}
+        "503": {$ref: "#/components/responses/NotNow"}
+  /v1/feed:
+    get:
+      tags: [streams]
+      operationId: readFeed
+      summary: Read the appends and deletions of many streams in the order of the log
+      description: |
+        On every node. The feed has an append if a read of its stream would have it now, and a fork has only its own appends.
+        A page never ends inside a commit. Store its cursor together with its effects, and ask again with `after`.
+        The node keeps no state, so the next request may go to any node. The feed renews no TTL.
+
+        A token must reach each prefix. A signed token needs it within both replog.read and replog.list.
+      parameters:
+        - name: prefix
+          in: query
+          description: Each is empty or ends with a slash. Without any, the feed has all streams
+          schema: {type: array, maxItems: 16, items: {type: string}}
+        - name: after
+          in: query
+          description: The cursor of a page with the same prefixes, or now. Without after and since, the feed begins with the oldest append
+          schema: {type: string}
+        - name: since
+          in: query
+          description: Begin with the first append of this time or later. Earlier ones may come too. Excludes after
+          schema: {type: string, format: date-time}
+        - name: limit
+          in: query
+          description: The page ends with the commit that reaches this many changes, or about 1 MiB
+          schema: {type: integer, minimum: 1, maximum: 100000, default: 10000}
+        - name: wait
+          in: query
+          description: Milliseconds to wait for a change. The node waits at most 45 s, not beyond the expiry of a signed token, and never with after=now
+          schema: {type: integer, minimum: 0, maximum: 60000, default: 0}
+      responses:
+        "200":
+          description: A page, which may be empty even if it is not up to date
+          content:
+            application/json:
+              schema: {$ref: "#/components/schemas/FeedPage"}
+              example:
+                changes:
+                  - {kind: append, stream: orders/7, id: 5f0c91d2, start: 0000000000000000-5f0c91d2, offset: 0000000000000001-27e6437b, time: "2030-01-31T12:00:00.120Z", messages: [{type: paid}]}
+                  - {kind: deleted, stream: orders/3}
+                cursor: AQAAAAAAAAAAAAAABwAAAAAAAAACAAAAAAAAAAAAAAAAAAAAB6kCmA0vHFo_x3Qk1g
+                upToDate: true
+        "400": {$ref: "#/components/responses/InvalidRequest"}
+        "410":
+          description: |
+            - With `resumeCursor`, the log no longer has all deletions after your position. List the streams under your prefixes, and drop each of yours that the list lacks or has with another `id`. Then continue after `resumeCursor`.
+            - With `skipCursor`, an operator has accepted the loss of entries. That cursor lies behind the loss.
+            - With neither, the cursor comes from another cluster, or from entries that a restore or a recovery has dropped. Begin anew.
+          content:
+            application/problem+json:
+              schema: {$ref: "#/components/schemas/Problem"}
+              examples:
+                deletions:
+                  value:
+                    type: urn:replog:problem:gone
+                    title: The stream or its data is gone
+                    status: 410
+                    detail: the log no longer has all deletions after this position; delete each stream of the consumer that GET /v1/streams now lacks or lists with another id, and then continue after resumeCursor
+                    resumeCursor: AQAAAAAAAAAAAAAABwAAAAAAAAACAAAAAAAAAAAAAAAAAAAAB6kCmA0vHFo_x3Qk1g
         "503": {$ref: "#/components/responses/NotNow"}
   /v1/stream/{name}:
     get:
@@ -728,12 +791,18 @@ paths:
         - {$ref: "#/components/parameters/StreamName"}
         - name: offset
           in: query
-          description: A value of Stream-Next-Offset, -1 for the beginning, or now for the end. A live read needs it, or last
+          description: A value of Stream-Next-Offset, -1 for the beginning, or now for the end. A live read needs it, last or since
           schema: {type: string, default: "-1"}
         - name: last
           in: query
           description: Begin with this many of the last appends. An offset other than -1 takes precedence
           schema: {type: integer, format: int64, minimum: 0}
+        - name: since
+          in: query
+          description: >-
+            Begin with the first append of this time or later. Earlier ones may come too. An offset other than -1 takes
+            precedence. Excludes last and before
+          schema: {type: string, format: date-time}
         - name: before
           in: query
           description: >-
@@ -748,7 +817,8 @@ paths:
           in: query
           description: >-
             Get one page as a JSON object with the stream's contentType and the array appends. Each append has the offset after
-            it, and its messages, or base64 for other types than JSON. Excludes live=sse
+            it, its time, and its messages, or base64 for other types than JSON. An append that version 0.13.0 or an earlier one
+            wrote has no time. Excludes live=sse
           schema: {type: string, enum: [appends]}
         - name: live
           in: query
@@ -819,6 +889,7 @@ paths:
           headers:
             ETag: {description: That of a read of the whole stream, schema: {type: string}}
             Stream-Next-Offset: {description: The end of the stream, schema: {type: string}}
+            Replog-Stream-Id: {description: Tells the stream from earlier ones of its name, schema: {type: string}}
             Stream-Closed: {schema: {type: string, enum: ["true"]}}
             Stream-TTL: {description: Seconds for which the stream may be idle, schema: {type: integer, format: int64}}
             Stream-Expires-At: {schema: {type: string, format: date-time}}
@@ -2648,6 +2719,27 @@ components:
         copies: {type: array, items: {$ref: "#/components/schemas/Copy"}}
         messages: {type: array, items: {type: string}}
       additionalProperties: false
+    FeedPage:
+      type: object
+      required: [changes, cursor, upToDate]
+      properties:
+        changes:
+          type: array
+          items:
+            type: object
+            required: [kind, stream]
+            properties:
+              kind: {type: string, enum: [append, deleted], description: "A deletion has no further members. It may repeat, and may name a stream that you have never seen"}
+              stream: {type: string}
+              id: {type: string, description: Tells the stream from earlier ones of its name}
+              start: {type: string, description: The stream's offset before the append}
+              offset: {type: string, description: The stream's offset after the append}
+              time: {type: string, format: date-time, description: Absent if version 0.13.0 or an earlier one wrote the append}
+              messages: {type: array, items: {}, description: The data of an append to a JSON stream}
+              base64: {type: string, description: The data of any other append}
+              contentType: {type: string, description: The type of the data in base64}
+        cursor: {type: string, description: For the parameter after. It is valid on every node}
+        upToDate: {type: boolean, description: The feed had no further change when the request arrived}
     StreamPage:
       type: object
       required: [name, from, status]
@@ -2664,6 +2756,7 @@ components:
         lease: {type: string, description: "Only in a claim: the opaque id for POST /v1/leases/READER/NAME"}
         leaseMs: {type: integer, description: "Only in a claim: how long the lease lasts without a renewal"}
         skipped: {type: integer, format: int64, description: "From the offset -1, the number of earlier appends that are gone"}
+        time: {type: string, format: date-time, description: "That of the page's first append, unless version 0.13.0 or an earlier one wrote it"}
         messages: {type: array, items: {}, description: The data of a JSON stream}
         base64: {type: string, description: The data of any other stream}
         contentType: {type: string, description: The type of the data in base64}
@@ -2721,6 +2814,7 @@ components:
               maxAppends: {type: integer, format: int64}
               maxBytes: {type: integer, format: int64}
               maxAgeSeconds: {type: integer, format: int64}
+              id: {type: string, description: Tells the stream from earlier ones of its name}
               skipped: {type: integer, format: int64, description: "The appends that retention, caps and cuts have taken, as far as the node finds that out within 2 s"}
               remainingBytes: {type: integer, format: int64, description: The length of the other appends}
               readers:

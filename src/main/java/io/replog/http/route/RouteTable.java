@@ -56,6 +56,7 @@ public final class RouteTable {
               .withBody(POLL_BYTES)
               .changingNothing()
               .with(Reach.PREFIX_OR_SIGNED),
+          route("GET", "/v1/feed", READ, Label.FOLLOW).with(Reach.PREFIX_OR_SIGNED),
           route("GET", "/v1/streams", READ, Label.STATUS).with(Reach.PREFIX_OR_SIGNED),
           route("GET", "/v1/readers/{reader}/{name}", READ, Label.POSITION).with(Reach.POSITION),
           route("GET", "/v1/pools", READ, Label.STATUS).with(Reach.PREFIX),

@@ -67,7 +67,7 @@ public final class RecentAppends implements Repetitions {
   /** The time of the newest digest that has left, or null. */
   private DigestQueue.@Nullable Time forgotten;
 
-  /** A time after all entries that the node has not replayed; null if it has replayed all. */
+  /** A time after all entries whose calls the node may have missed, or null. */
   private DigestQueue.@Nullable Time skipped;
 
   private ElapsedTime.Gaps gaps = (_, _, _) -> 0;
@@ -209,6 +209,10 @@ public final class RecentAppends implements Repetitions {
       return;
     }
     Producer producer = change.producer();
+    if (producer != null && change.timeMillis() == 0) { // a master of 0.13.0 stores no call
+      skipped = timeOf(frame.last());
+      spans.add(skipped.epoch(), skipped.timestamp());
+    }
     if (after.gone() || (after.closed() && (producer == null || !producer.isMarked()))) {
       return;
     }
@@ -228,8 +232,7 @@ public final class RecentAppends implements Repetitions {
   }
 
   private void add(@Nullable AppendDigest digest, Entry entry) {
-    var time = new DigestQueue.Time(entry.epoch(), entry.timestamp(), nanoTime.getAsLong());
-    if (digest != null && applied.add(digest, time)) {
+    if (digest != null && applied.add(digest, timeOf(entry))) {
       spans.add(entry.epoch(), entry.timestamp());
       tick(); // a replay could add far more than the limit between two heartbeats
     }
@@ -244,6 +247,10 @@ public final class RecentAppends implements Repetitions {
       found = oldest.sequence() == sequence ? oldest.digest() : null;
     }
     return found;
+  }
+
+  private DigestQueue.Time timeOf(Entry entry) {
+    return new DigestQueue.Time(entry.epoch(), entry.timestamp(), nanoTime.getAsLong());
   }
 
   private int removeOldest() {

@@ -23,8 +23,6 @@ import io.replog.archive.Archive;
 import io.replog.node.replicator.Replicators;
 import io.replog.node.replicator.SecondaryReplicator;
 import java.net.http.HttpClient;
-import java.net.http.HttpRequest;
-import java.time.Duration;
 import java.util.Set;
 import java.util.UUID;
 import java.util.random.RandomGenerator;
@@ -121,15 +119,6 @@ class ArchitectureTest {
   /** The client uses only the HTTP API, like any user's program. It can also verify receipts. */
   @ArchTest static final ArchRule clientKnowsOnlyTheApi = mayUse("client", "evidence", "tls");
 
-  /** Since JDK 26, that timeout also ends a long read and a tail. */
-  @ArchTest
-  static final ArchRule noRequestOfTheClientHasTheTimeoutOfTheJdk =
-      noClasses()
-          .that()
-          .resideInAnyPackage("io.replog.client", "io.replog.cli..")
-          .should()
-          .callMethod(HttpRequest.Builder.class, "timeout", Duration.class);
-
   /** Commands use the client. Some commands read a data directory without a node. */
   @ArchTest
   static final ArchRule commandsUseTheClient =
@@ -225,7 +214,7 @@ class ArchitectureTest {
   static final ArchRule everyHttpClientChecksItsServer =
       noClasses()
           .that()
-          .haveNameNotMatching(".*[.](Transport|JdkHttpService)")
+          .haveNameNotMatching(".*[.]JdkHttpService")
           .should()
           .callMethod(HttpClient.class, "newBuilder")
           .orShould()

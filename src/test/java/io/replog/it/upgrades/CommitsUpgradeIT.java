@@ -11,6 +11,7 @@ import io.replog.client.NamedStream.AppendOptions;
 import io.replog.client.ProblemException;
 import io.replog.client.ReplogClient;
 import io.replog.client.Write;
+import io.replog.it.harness.Answer;
 import io.replog.it.harness.Jobs;
 import io.replog.it.harness.LongLivedData;
 import io.replog.it.harness.Processes;
@@ -69,7 +70,14 @@ class CommitsUpgradeIT {
     for (Path version : List.of(ReplogProcess.jar(), release.path())) {
       TestNode leader = cluster.awaitActive();
       replace(cluster.otherMaster(leader), version);
+      String job = "/v1/stream/job-" + rounds.size();
+      long began = System.nanoTime();
+      leader.api().send("PUT", job, "application/json", new byte[0]).expect(201);
+      addJob(leader, job, "").expect(200);
+      leader.api().delete(job).expect(204);
       replace(leader, version);
+      String age = ",\"callAgeMs\":" + (System.nanoTime() - began) / 1_000_000;
+      addJob(cluster.awaitActive(), job, age).expect(404); // the repetition brings no job back
       kept.growAndCompact(cluster.awaitActive().api());
       commitRound();
       replace(cluster.secondary(0), version);
@@ -97,6 +105,23 @@ class CommitsUpgradeIT {
     String data = restored.master().data().toString();
     assertThat(processes.run("restore", archive, data, "--accept-data-loss").exitCode()).isZero();
     assertWhole(restored.start().master());
+  }
+
+  private static Answer addJob(TestNode master, String path, String age) {
+    String create = "{\"call\":\"%s\"%s}".formatted("a".repeat(32), age);
+    return master
+        .api()
+        .post(
+            path,
+            "1",
+            "Replog-Create",
+            create,
+            "Producer-Id",
+            "p",
+            "Producer-Epoch",
+            "0",
+            "Producer-Seq",
+            "0");
   }
 
   private void replace(TestNode node, Path jar) {

@@ -311,11 +311,11 @@ public final class Claims {
       return null;
     }
     JobState job = leases.job(pool.reader, row);
-    if (!pool.suspects.admit(name, job, ticket.claim.maxAttempts())) {
+    if (!pool.suspects.admit(name, job)) {
       return null;
     }
     Lease lease = leases.reserve(pool.reader, row);
-    lease.isTrial = Suspects.needsTrial(lease.job, ticket.claim.maxAttempts());
+    lease.suspects = pool.suspects;
     if (node.streams().isBeingDeleted(row)) {
       leases.giveBack(lease, FAILURE_PAUSE); // the disk may still refuse the deletion
       return null;

@@ -59,8 +59,8 @@ final class Lease {
   /** See {@link Claim#maxAttempts}; 0 for an adopted lease. */
   int maxAttempts;
 
-  /** Whether {@link Suspects} lets no other suspect run beside this lease. */
-  boolean isTrial;
+  /** Those of the claim's pool; null for an adopted lease. */
+  @Nullable Suspects suspects;
 
   /** Whether no other lease of the pool has run beside this one; false for an adopted lease. */
   boolean isOnlyLease;
@@ -123,7 +123,8 @@ final class Lease {
 
   /** Returns the job's state after this lease has run out, perhaps because of another job. */
   JobState expired() {
-    return ended().expired(failedUntil(), isIndivisible() && (isTrial || isOnlyLease));
+    boolean isToBlame = isOnlyLease || (suspects != null && suspects.isToBlame(this));
+    return ended().expired(failedUntil(), isIndivisible() && isToBlame);
   }
 
   /** Forgets the attempts at appends that the floor has passed. */

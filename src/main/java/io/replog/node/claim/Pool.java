@@ -40,7 +40,7 @@ final class Pool {
   final String reader;
   final String prefix;
   final WorkQueue queue;
-  final Suspects suspects = new Suspects();
+  final Suspects suspects;
   Backlog backlog;
   Timetable timetable;
 
@@ -103,6 +103,7 @@ final class Pool {
     this.reader = reader;
     this.prefix = prefix;
     this.loop = loop;
+    this.suspects = new Suspects(loop);
     this.queue = new WorkQueue(prefix, limits, queuedBytes);
     this.limits = limits;
     this.timedBytes = timedBytes;

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * each further answer.
  */
 final class ClaimLeaseModel {
+  /** Is below the master's, which counts from before it reads the page. */
+  private static final Duration PROBATION = Duration.ofSeconds(20);
+
   /** A page that a worker has got. */
   record Job(Reading key, long from, long to, String id, Duration length, int attempt) {
     boolean isSingle() {
@@ -48,6 +51,8 @@ final class ClaimLeaseModel {
 
     /** The earliest end of the lease. */
     long untilNanos;
+
+    long beganNanos;
   }
 
   private final Map<Place, Newest> newest = new HashMap<>();
@@ -60,6 +65,12 @@ final class ClaimLeaseModel {
 
   /** The jobs whose worker has sent {@code fail}. Any other job fails only when its lease ends. */
   private final Set<Job> reported = new HashSet<>();
+
+  /** The jobs whose lease has run out twice in a row, also if only a master's memory has that. */
+  private final Set<Reading> tried = new HashSet<>();
+
+  /** The readers that may have had a trial that passed. */
+  private final Set<String> passed = new HashSet<>();
 
   void leased(SimNode master, Job job, String prefix) {
     byLease.put(String.join("-", List.of(job.id().split("-", 3)).subList(0, 2)), job);
@@ -83,12 +94,17 @@ final class ClaimLeaseModel {
     }
   }
 
-  /** A job whose lease has run out twice runs beside no other whose lease has run out. */
+  /**
+   * Until a trial has passed, a job whose lease has run out twice runs beside no other whose lease
+   * has run out, unless that one has run for its probation.
+   */
   private void checkSuspects(SimNode master, Job job, String prefix) {
     long expiries = stored(master, job.key()).expiries();
     newest.forEach(
         (place, other) -> {
           if (expiries > 0
+              && !passed.contains(job.key().reader())
+              && isOnProbation(master, other)
               && place.equals(place(master, other.job))
               && other.job.key().reader().equals(job.key().reader())
               && prefix.equals(other.prefix)
@@ -101,6 +117,16 @@ final class ClaimLeaseModel {
             }
           }
         });
+  }
+
+  private static boolean isOnProbation(SimNode master, Newest lease) {
+    return now(master) - lease.beganNanos < PROBATION.toNanos();
+  }
+
+  private void mayPass(Reading key) {
+    if (tried.contains(key)) {
+      passed.add(key.reader());
+    }
   }
 
   /** Takes note of a 204. Returns whether the master has adopted the lease for it. */
@@ -122,6 +148,9 @@ final class ClaimLeaseModel {
       lease = begin(master, job);
       lease.failures = Math.max(lease.failures, job.attempt() - 1);
     }
+    if (!(action instanceof LeaseAction.Renew) || !isOnProbation(master, lease)) {
+      mayPass(job.key());
+    }
     lease.isRenewed = true;
     lease.isRunning = action instanceof LeaseAction.Renew;
     lease.untilNanos = now(master) + (lease.isRunning ? job.length().toNanos() : 0);
@@ -135,6 +164,11 @@ final class ClaimLeaseModel {
   /** A node's table has got a further failed attempt. */
   void failed(SimNode master, Reading key, JobState state) {
     Job job = byLease.get("%x-%x".formatted(state.leaseEpoch(), state.leaseSerial()));
+    if (state.expiries() > 1) {
+      tried.add(key);
+    } else if (state.expiries() == 0) {
+      mayPass(key);
+    }
     if (job == null || job.isSingle()) { // a worker may have withdrawn its claim too late
       failedAlone.add(new Position(key, row(master, key).position(key.reader()).n()));
     }
@@ -181,11 +215,13 @@ final class ClaimLeaseModel {
 
   /** The position has changed in a node's table, or the stream is deleted. */
   void moved(Node node, Reading key) {
+    mayPass(key);
     newest.keySet().removeIf(place -> place.master().equals(node) && place.key().equals(key));
   }
 
   /** A reset to the present position has cleared the attempts in a node's table. */
   void resetInPlace(SimNode master, Reading key) {
+    mayPass(key);
     Newest lease = newest.get(new Place(master.node(), master.activeEpoch(), key));
     if (lease != null) {
       lease.failures = 0;
@@ -224,7 +260,11 @@ final class ClaimLeaseModel {
       lease.failures++;
       lease.hasFailedAlone = lease.job.isSingle();
     }
+    if (job.attempt() > Math.max(2, stored(master, job.key()).attempts() + 1)) {
+      tried.add(job.key());
+    }
     lease.job = job;
+    lease.beganNanos = now(master);
     lease.prefix = null;
     lease.isRunning = true;
     lease.isRenewed = false;

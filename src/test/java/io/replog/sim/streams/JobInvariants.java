@@ -237,8 +237,11 @@ public final class JobInvariants {
     } else if (attempts > at.grants + 1) { // a worker may have missed the answer to its claim
       throw new Violation("J3", text + " has more attempts than the leases " + at.grants);
     }
-    if (job[4].equals("3") && job[6].equals("1") && accompanied.contains(job[8] + "," + job[9])) {
-      throw new Violation("J8", text + " parks a job whose lease has run out once, beside others");
+    if (job[4].equals("3")
+        && job[6].matches("[12]")
+        && accompanied.contains(job[8] + "," + job[9])) {
+      throw new Violation(
+          "J8", text + " parks a job before a trial, although others have run beside it");
     }
     life.position = position;
     life.isInWork = isInWork;

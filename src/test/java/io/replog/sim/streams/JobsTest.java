@@ -17,19 +17,23 @@ import io.replog.sim.harness.Scenario;
 import io.replog.sim.harness.SimNode;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.Executor;
 import java.util.function.Function;
+import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Jobs that wait, give up and take turns, in simulated time. */
 class JobsTest {
   private static final LeaseAction.Outcome DONE = new LeaseAction.Done();
   private static final Duration HOUR = Duration.ofHours(1);
+  private static final Duration LEASE = Duration.ofSeconds(30);
 
   private record Job(String name, int attempt, String lease, long wallMillis) {}
 
@@ -97,7 +101,7 @@ class JobsTest {
     maxAttempts = limit;
     begin();
     createAll(16);
-    for (int restart = 0; restart < 5; restart++) {
+    for (int restart = 0; restart < 7; restart++) {
       workUntilKilledBy("o/flood/7");
       if (restart == 1) {
         takeOver();
@@ -107,7 +111,132 @@ class JobsTest {
     assertThat(totals())
         .extracting("streams", "parked")
         .isEqualTo(limit == 0 ? List.of(1L, 0L) : List.of(0L, 1L));
-    assertThat(row("o/flood/7").job("reader").attempts()).isEqualTo(List.of(5, 2, 2, 3).get(limit));
+    assertThat(row("o/flood/7").job("reader").attempts()).isBetween(3, limit == 0 ? 7 : 5);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1, 2, 3})
+  void afterOneCrashAllJobsRunTogetherAgain(int limit) {
+    maxAttempts = limit;
+    begin();
+    createAll(16);
+    crash(1);
+    assertThat(take(16)).hasSize(16);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2})
+  void afterTwoCrashesJobsThatNeverEndAllRunWithinThreeMinutes(int limit) {
+    maxAttempts = limit;
+    begin();
+    createAll(16);
+    crash(2);
+    Worker worker = new Worker(_ -> Integer.MAX_VALUE, "", 0);
+    List<Integer> running = new ArrayList<>();
+    for (int step = 0; step < 18; step++) {
+      worker.step();
+      running.add(worker.steps.size());
+    }
+    assertThat(running.stream().distinct()).containsExactly(1, 3, 7, 15, 16);
+  }
+
+  @Test
+  void eachTrialThatEndsWellMakesRoomForTwo() {
+    begin();
+    createAll(15);
+    crash(2);
+    for (int expected : List.of(1, 2, 4, 8)) {
+      assertThat(take(16)).hasSize(expected).allSatisfy(grant -> finish(grant.name()));
+    }
+  }
+
+  /** The good jobs outlast the fatal one, or end at different times. */
+  @ParameterizedTest
+  @CsvSource({"1, 7, 9", "2, 7, 0", "3, 4, 0", "3, 0, 9"})
+  void aJobThatKillsItsWorkerAfterRenewalsIsParkedAlone(int limit, int fatalStep, int goodSteps) {
+    maxAttempts = limit;
+    begin();
+    createAll(16);
+    Worker worker =
+        new Worker(
+            name -> goodSteps > 0 ? goodSteps : 1 + Math.floorMod(name.hashCode(), 12),
+            "o/flood/7",
+            fatalStep);
+    for (int step = 0; step < 300 && totals().streams() > 0; step++) {
+      worker.step();
+    }
+
+    assertThat(totals()).extracting("streams", "parked").containsExactly(0L, 1L);
+    assertThat(row("o/flood/7").job("reader").hold()).isEqualTo(JobState.Hold.PARKED);
+  }
+
+  @Test
+  void aFatalJobIsParkedWhileATrialHangsInAnotherWorker() {
+    maxAttempts = 2;
+    begin();
+    createAll(2);
+    crash(2);
+    Worker hanging = new Worker(_ -> Integer.MAX_VALUE, "", 0);
+    hanging.step();
+    hanging.concurrency = 1;
+    for (int step = 0; step < 20; step++) {
+      hanging.step();
+      var _ = take(1); // its worker dies
+    }
+
+    assertThat(hanging.steps).hasSize(1);
+    assertThat(totals()).extracting("running", "parked").asString().isEqualTo("[1, 1]");
+  }
+
+  /** Renews its leases in each step of 10 s. It starts again after a crash. */
+  private final class Worker {
+    final Map<Claim.Grant, Integer> steps = new LinkedHashMap<>();
+    int concurrency = 16;
+    private final ToIntFunction<String> length;
+    private final String fatal;
+    private final int fatalStep;
+
+    Worker(ToIntFunction<String> length, String fatal, int fatalStep) {
+      this.length = length;
+      this.fatal = fatal;
+      this.fatalStep = fatalStep;
+    }
+
+    void step() {
+      if (steps.size() < concurrency) {
+        take(concurrency - steps.size()).forEach(grant -> steps.put(grant, 0));
+      }
+      if (steps.entrySet().stream()
+          .anyMatch(job -> job.getKey().name().equals(fatal) && job.getValue() == fatalStep)) {
+        steps.clear();
+      }
+      scenario.pass(LEASE.dividedBy(3));
+      for (Claim.Grant grant : List.copyOf(steps.keySet())) {
+        String name = grant.name();
+        if (steps.merge(grant, 1, Integer::sum) < length.applyAsInt(name) || name.equals(fatal)) {
+          assertThat(act(name, new LeaseAction.Renew(grant.lease()))).isEqualTo(DONE);
+        } else {
+          finish(name);
+          steps.remove(grant);
+        }
+      }
+    }
+  }
+
+  /** Lets the leases of all jobs run out so often. */
+  private void crash(int times) {
+    for (int i = 0; i < times; i++) {
+      assertThat(take(16)).isNotEmpty();
+      scenario.pass(LEASE.plusSeconds(1));
+    }
+  }
+
+  private List<Claim.Grant> take(int maxPages) {
+    Claim claim = new Claim("reader", "o/", LEASE, maxPages, maxAttempts, pages);
+    return scenario.<Claim.Outcome>answer(done -> claims.claim(claim, done).endWait())
+            instanceof Claim.Leased(List<Claim.Grant> grants, _)
+        ? grants
+        : List.of();
   }
 
   @Test

@@ -1335,7 +1335,7 @@ paths:
           in: query
           description: >-
             The master parks a job that has failed this often, once its append has failed alone. By default it parks none.
-            A lease that has run out beside others parks no job, so that job gets one more attempt
+            A lease that has run out beside others parks no job, so that job can get more attempts
           schema: {type: integer, minimum: 1, maximum: 1000000}
       responses:
         "200":

@@ -1,4 +1,7 @@
-"""Reads one response of HTTP/1.1 with httptools, in bounded memory."""
+"""Reads one response of HTTP/1.1 with httptools, in bounded memory.
+
+httptools does not load in a subinterpreter, so neither does this package in an InterpreterPoolExecutor.
+"""
 
 import io
 import json

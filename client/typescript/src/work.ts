@@ -89,11 +89,12 @@ async function claimAll<T>(worker: Worker<T>, signal: AbortSignal, halt: AbortSi
       await places.change();
       continue;
     }
+    const earlier = [...attempts]; // these may end before the answer arrives
     const pages = await claim(places.free).catch((error: unknown) => {
       if (!signal.aborted && !(error instanceof ReplogError && isEnding())) fail(error);
     });
     // all leases count from now, also if the first handler blocks the event loop
-    const claimed = pages?.map((page) => new Attempt(worker, page, halt)) ?? [];
+    const claimed = pages?.map((page) => new Attempt(worker, page, halt, earlier.find((attempt) => attempt.isAt(page)))) ?? [];
     for (const attempt of claimed) attempts.add(attempt);
     let lastBreak = performance.now();
     for (const attempt of claimed) {
@@ -148,16 +149,28 @@ class Attempt<T> {
   #blockedMs = 0;
   /** A blocked event loop has cost the lease. The next attempt would block too, so this one goes on. */
   #hasOverrun = false;
+  #isStoring = false;
   #phase: "claimed" | "handling" | "reporting" | "reporting a wait" = "claimed";
   #deadline = Infinity;
+  /** Whether the handler has succeeded. It resolves when the master has the report, or when the handler must stop. */
+  readonly #success: Promise<boolean>;
+  #settle: (hasSucceeded: boolean) => void = () => {};
+  /** The success of this worker's earlier attempt at the same job. After a blocked event loop, a claim can overtake its report. */
+  readonly #earlierSuccess: Promise<boolean> | undefined;
 
-  constructor(worker: Worker<T>, claimed: WirePage, halt: AbortSignal) {
+  constructor(worker: Worker<T>, claimed: WirePage, halt: AbortSignal, earlier: Attempt<T> | undefined) {
     const { cluster, appends, reader } = worker;
     this.reporter = new Reporter(worker, claimed, halt);
     this.#worker = worker;
     this.#claimed = claimed;
     this.#verdict = new Verdict((writes, signal) => commit(cluster, appends, writes, { signal }, { stream: claimed.name, reader, from: claimed.from, position: claimed.next }));
     this.#nextRenewal = performance.now() + worker.leaseMs / 3;
+    this.#success = new Promise((settle) => (this.#settle = settle));
+    this.#earlierSuccess = earlier && earlier.#success;
+  }
+
+  isAt({ name, from }: WirePage): boolean {
+    return name === this.#claimed.name && from === this.#claimed.from;
   }
 
   get hasOpenRequest(): boolean {
@@ -175,22 +188,27 @@ class Attempt<T> {
     if (now >= this.#nextRenewal && !this.#verdict.isDone) void this.#renew();
   }
 
-  /** Runs the handler unless the worker is ending, and returns the function that reports its result. */
+  /** Runs the handler unless the job is done or the worker is ending, and returns the function that reports its result. */
   async run(isEnding: () => boolean): Promise<() => Promise<void>> {
     // From here on, the async context is this job's own. So a handler's AsyncLocalStorage.enterWith reaches no other job.
     await Promise.resolve();
     try {
-      return await this.#run(isEnding());
+      const isDone = this.#earlierSuccess !== undefined && (await this.#earlierSuccess);
+      const report = await this.#run(isDone || isEnding());
+      return () => report().finally(() => this.#settle(this.#isStoring || this.#verdict.isDone));
+    } catch (error) {
+      this.#settle(false);
+      throw error;
     } finally {
       this.#phase = "reporting";
       this.#renewal?.abort();
     }
   }
 
-  async #run(isEnding: boolean): Promise<() => Promise<void>> {
+  async #run(mustRelease: boolean): Promise<() => Promise<void>> {
     const { status, detail = "", attempt = 1 } = this.#claimed;
     if (this.#stoppedBy === "lease") return async () => {};
-    if (isEnding) return () => this.reporter.release();
+    if (mustRelease) return () => this.reporter.release();
     if (status === 404) return async () => {}; // a deleted stream has no lease
     if (status !== 200) return () => this.reporter.fail(detail);
     const page = pageOf<T>(this.#claimed);
@@ -209,7 +227,9 @@ class Attempt<T> {
     if (failure) return this.reporter.fail(textOf(failure.cause), failure.cause);
     if (wait) return this.#reportWait(wait);
     // A position would end the job without its writes. The master ignores the failure of a job that is done.
-    return isInDoubt ? this.reporter.fail("the outcome of job.finish is unknown") : this.reporter.store();
+    if (isInDoubt) return this.reporter.fail("the outcome of job.finish is unknown");
+    this.#isStoring = true;
+    return this.reporter.store();
   }
 
   #warnAfterFinish(failure?: { cause: unknown }): void {
@@ -284,6 +304,7 @@ class Attempt<T> {
   #stopHandler(reason: StopReason, warning: string): void {
     if (this.#stoppedBy) return;
     this.#stoppedBy = reason;
+    this.#settle(false);
     this.reporter.warn(this.#verdict.isDone ? "the handler must stop, but its job is done" : warning);
     this.#stop.abort(new Error(warning));
   }

@@ -3,7 +3,8 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
 import { test } from "node:test";
-import { NODE, TOKEN, connect, direct, eventually, html, isShared, relay, streamsOf, writesOf } from "./support.js";
+import { setTimeout as sleep } from "node:timers/promises";
+import { NODE, TOKEN, allDone, connect, direct, eventually, html, isShared, relay, streamsOf, writesOf } from "./support.js";
 
 const isClaim = ({ url }) => url.startsWith("/v1/claims/");
 const isFinish = (request) => isShared(request) || request.method === "PUT";
@@ -65,6 +66,22 @@ test("renewals and finishes leave between two handlers that block", async () => 
     assert.deepEqual([runs.sort(), client.warnings, left.streams, left.running], [names.toSorted().map((name) => [name, 1]), [], 1, 1]);
   }
 });
+
+for (const [what, first, concurrency] of [["a read", (client, stream) => client.read(stream), 32], ["a timer", () => sleep(10), 32], ["a timer, beside an open claim", () => sleep(10), 40]]) {
+  test(`handlers that block beyond the lease after ${what} each run once`, async () => {
+    const [{ names, prefix }, client, runs] = [await jobsOf(32, 1), connect(), []];
+    const work = client.work("r", prefix, async ({ stream }) => {
+      runs.push(stream);
+      await first(client, stream);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 220);
+    }, { concurrency, leaseMs: 6000 });
+    await allDone(prefix);
+    await sleep(200); // the answer to a claim may be on its way
+    client.drain();
+    await work;
+    assert.deepEqual(runs.sort(), names.toSorted());
+  });
+}
 
 test("a failure, a time limit and a deleted stream each concern only their job", async () => {
   const [{ names, prefix }, client] = [await jobsOf(8, 1), connect()];

@@ -4,19 +4,20 @@ import { type Call, Cluster } from "./cluster.js";
 import { type CommitOptions, type Write, commit, listOf } from "./commits.js";
 import { type ForkOptions, SETTINGS, type StreamSettings, createStream, forkStream, settingsOf } from "./creation.js";
 import { OutcomeUnknownError, isRefusal } from "./errors.js";
+import { Feed, type FeedOptions } from "./feed.js";
 import { type FollowOptions, Follower } from "./follow.js";
-import { type HistoryPage, type LastOptions, type LimitOptions, readHistory } from "./history.js";
+import { type HistoryPage, type LastOptions, type LimitOptions, type ReadOptions, readHistory } from "./history.js";
 import { randomId } from "./ids.js";
-import { type StreamDetails, type StreamInfo, type WireInfo, info, infoOf } from "./info.js";
+import { type StreamDetails, type StreamInfo, info, infoOf, listPages } from "./info.js";
 import type { ClaimedJob } from "./jobs.js";
 import { type KeepOptions, type LifetimeOptions, changeLifetime, lifetimeOf } from "./lifetimes.js";
 import { type CallOptions, type ClientOptions, known, signalOf } from "./options.js";
-import { type Answer, documentOf, requireNoContent } from "./outcomes.js";
+import { requireNoContent } from "./outcomes.js";
 import { BEGINNING, NOW, type Page, atOf, offsetOf, pathOf } from "./pages.js";
 import { Pools } from "./pools.js";
 import { type Message, read, readMessages } from "./reads.js";
 import { Repetitions } from "./repetitions.js";
-import type { Time } from "./times.js";
+import { type Time, sinceOf } from "./times.js";
 import { JSON_TYPE, encode, encodeAll, kindOf } from "./values.js";
 import { type WatchOptions, Watcher } from "./watch.js";
 import { type WorkOptions, work } from "./work.js";
@@ -127,15 +128,15 @@ export class Client {
   /** Returns the appends after an offset up to a `limit`, each with its offset. */
   read<T = unknown>(name: string, offset: string | undefined, options: LimitOptions): Promise<HistoryPage<T>>;
   /** Returns all that the stream has after an offset, however long it is. */
-  read<T = unknown>(name: string, options: CallOptions): Promise<Page<T>>;
-  read<T = unknown>(name: string, offset?: string, options?: CallOptions): Promise<Page<T>>;
+  read<T = unknown>(name: string, options: ReadOptions): Promise<Page<T>>;
+  read<T = unknown>(name: string, offset?: string, options?: ReadOptions): Promise<Page<T>>;
   async read<T>(name: string, offset: string | CallOptions = BEGINNING, options: Partial<LastOptions & LimitOptions> = {}): Promise<Page<T>> {
     if (kindOf(offset) === "Object") {
       if ("offset" in (offset as object)) throw new TypeError("read has no option offset; its second argument is the offset");
       [offset, options] = [BEGINNING, { ...options, ...(offset as CallOptions) }];
     }
-    const { last, before, limit, signal } = known("read", options, "last", "before", "limit", "signal");
-    if (last === undefined && before === undefined && limit === undefined) return read<T>(this.#cluster, name, offset as string, signal);
+    const { last, before, limit, since, signal } = known("read", options, "last", "before", "limit", "since", "signal");
+    if (last === undefined && before === undefined && limit === undefined) return read<T>(this.#cluster, name, offset as string, sinceOf(since), signal);
     return readHistory<T>(this.#cluster, name, offset as string, options);
   }
 
@@ -148,13 +149,17 @@ export class Client {
   async *listStreams(prefix = "", options: CallOptions = {}): AsyncGenerator<StreamInfo, void> {
     if (typeof prefix === "object") throw new TypeError("the first argument of listStreams is the prefix");
     const signal = signalOf("listStreams", options);
-    const parse = (answer: Answer) => documentOf<{ streams: WireInfo[]; next: string | null }>(answer, "streams");
-    let after: string | undefined;
-    do {
-      const { streams, next } = await this.#cluster.send("GET", "/v1/streams", { query: { prefix, after }, lane: "reads", signal }, parse);
-      yield* streams.map(infoOf);
-      after = next ?? undefined;
-    } while (after !== undefined);
+    for await (const streams of listPages(this.#cluster, { query: { prefix }, lane: "reads", signal })) yield* streams.map(infoOf);
+  }
+
+  /**
+   * Yields the appends and deletions of all streams under a prefix or several, in the log's order. A prefix is empty, or ends with "/".
+   *
+   * The feed yields each page with changes, the first page that is up to date, and an empty page whose cursor has moved. It waits through
+   * outages, as a follower does. While you handle a page that is not up to date, it already fetches the next one.
+   */
+  feed<T = unknown>(prefixes: string | Iterable<string>, options: FeedOptions = {}): Feed<T> {
+    return new Feed(this.#cluster, prefixes, known("feed", options, "after", "since", "known", "follow", "onError", "signal"));
   }
 
   /**

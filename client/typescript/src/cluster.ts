@@ -19,7 +19,7 @@ import { type Result, answerOf, bodyOf, resultsOf } from "./writes.js";
 
 /** A request, and the rules for repeating it. */
 export interface Call {
-  query?: Record<string, string | number | undefined>;
+  query?: Record<string, string | number | string[] | undefined>;
   headers?: Record<string, string | undefined>;
   body?: string | Bytes;
   /** The same request as a write of POST /v1/writes, if it may share a request with other calls. */
@@ -53,6 +53,8 @@ export interface Call {
   /** Infinity also repeats the request after 500. */
   patienceMs?: number;
   waitsForFirstNode?: boolean;
+  /** Only an older node answers 404, so the call first tries each other URL. */
+  isNewRoute?: boolean;
   /** Other requests wait, so a 503 ends the call after a second. */
   takesTurns?: boolean;
   /** Ends the repetitions, but not the attempt in progress. */
@@ -228,6 +230,7 @@ export class Cluster {
     if (!wasSent) return this.#hasReachedNode || call.waitsForFirstNode === true || failures < this.#urls.length; // a wrong URL fails at once
     if (isUnknown && call.isRepeatable === false) return false;
     if (error.problem?.afterGap !== undefined) return false; // the archive has lost these entries
+    if (call.isNewRoute && isRefusal(error, 404)) return failures < this.#urls.length;
     if (error.status === 421) return this.#urls.length > 1;
     return error instanceof UnavailableError || (error.status === 500 && patienceMs === Infinity);
   }
@@ -391,7 +394,8 @@ function queryOf(members: Call["query"]): string {
   let query = "";
   for (const name in members) {
     const value = members[name];
-    if (value !== undefined) query += `${query ? "&" : "?"}${name}=${encodeURIComponent(String(value).toWellFormed())}`;
+    if (value === undefined) continue;
+    for (const one of Array.isArray(value) ? value : [value]) query += `${query ? "&" : "?"}${name}=${encodeURIComponent(String(one).toWellFormed())}`;
   }
   return query;
 }

@@ -6,6 +6,10 @@ export interface Problem {
   detail?: string;
   /** With 410, the offset that leads past the loss. */
   resumeOffset?: string;
+  /** With a feed's 410, the cursor from which its option `known` goes on. */
+  resumeCursor?: string;
+  /** With a feed's 410, the cursor behind appends that the cluster has lost. The feed never goes on from there by itself. */
+  skipCursor?: string;
   /** With 412, the actual offset. */
   offset?: string;
   [member: string]: unknown;

@@ -32,6 +32,8 @@ export interface Page<T = unknown> {
   closed: boolean;
   /** In a read from the beginning, the number of earlier appends that are gone. */
   skipped: number;
+  /** In a job or a follower's page, the time of its first append, such as 2030-01-31T12:00:00.000Z. An append of 0.13.0 or older has none. */
+  time?: string;
 }
 
 /** A page of a poll or a claim. Unless its status is 200, it is only a problem with a name. */
@@ -44,12 +46,13 @@ export interface WirePage extends Problem {
   messages?: unknown[];
   base64?: string;
   skipped?: number;
+  time?: string;
   attempt?: number;
   lease?: string;
 }
 
-export function pageOf<T>({ name, messages = [], base64, next, closed, skipped = 0 }: WirePage): Page<T> {
-  return { stream: name, values: messages as T[], data: bytesOf(base64), offset: next, closed, skipped };
+export function pageOf<T>({ name, messages = [], base64, next, closed, skipped = 0, time }: WirePage): Page<T> {
+  return { stream: name, values: messages as T[], data: bytesOf(base64), offset: next, closed, skipped, time };
 }
 
 /** Is several times as fast as flatMap. */

@@ -25,8 +25,8 @@ const PAGE_BYTES = 1 << 20;
 /** The factor from one page to the next. A caller that leaves early has not waited for much that it does not need. */
 const GROWTH = 8;
 
-export async function read<T>(cluster: Cluster, stream: string, offset: string, signal?: AbortSignal): Promise<Page<T>> {
-  const get = () => cluster.send("GET", `/v1/stream/${pathOf(stream)}`, { query: { offset }, stream, lane: "reads", signal }, (answer) => partOf<T>(stream, offset, answer));
+export async function read<T>(cluster: Cluster, stream: string, offset: string, since: string | undefined, signal?: AbortSignal): Promise<Page<T>> {
+  const get = () => cluster.send("GET", `/v1/stream/${pathOf(stream)}`, { query: { offset, since }, stream, lane: "reads", signal }, (answer) => partOf<T>(stream, offset, answer));
   const parts: Part<T>[] = [];
   for (let mustPoll = false; ; ) {
     let part: Part<T> | undefined = mustPoll ? undefined : ((await get()) ?? (await get()));

@@ -24,6 +24,18 @@ export function timeOf(option: string, time: Time | undefined): string {
   return text;
 }
 
+/** Like {@link timeOf}, for the end of a wait. */
+export function endOfWait(option: string, time: Time | undefined): string {
+  const text = timeOf(option, time);
+  if (Date.parse(text) - Date.now() > LONGEST_MS) throw new RangeError(`${option} must be at most 100 years ahead, not at ${text}`);
+  return text;
+}
+
+/** Returns the parameter `since`. The node checks a string. */
+export function sinceOf(since: Time | string | null | undefined): string | undefined {
+  return since === undefined || since === null ? undefined : typeof since === "string" ? since : timeOf("since", since);
+}
+
 /** Returns whole milliseconds, and 0 for a negative duration. */
 export function millisecondsOf(option: string, duration: Duration): number {
   let ms = duration as number;

@@ -54,7 +54,7 @@ test("a fork takes the appends up to an offset, also after a lost response", asy
   await connect({ urls: url }).fork(name, `${name}/ü ?#`);
   assert.equal(await direct.fork(`${name}/ü ?#`, `${name}/edit`, { at: first.offset, ttlMs: 60_000 }), first.offset);
   assert.deepEqual([await valuesOf(`${name}/ü ?#`), await valuesOf(`${name}/edit`)], [[1, 2, 3], [1]]);
-  assert.deepEqual(await direct.info(`${name}/edit`), { name: `${name}/edit`, contentType: "application/json", offset: first.offset, closed: false, ttlMs: 60_000 });
+  assert.deepEqual(await direct.info(`${name}/edit`), { name: `${name}/edit`, id: (await direct.listStreams(`${name}/edit`).next()).value.id, contentType: "application/json", offset: first.offset, closed: false, ttlMs: 60_000 });
   await assert.rejects(direct.fork(`${name}/absent`, `${name}/other`), { name: "NotFoundError" });
   await assert.rejects(direct.info(`${name}/other`), { name: "NotFoundError" });
 });

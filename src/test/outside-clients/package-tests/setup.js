@@ -43,7 +43,7 @@ test("every call names an unknown option, and sends nothing", async (t) => {
   const client = connect({ urls: url });
   const calls = { create: ["a"], append: ["a", 1], appendAll: ["a", [1]], producer: ["a"], read: ["a", "-1"], listStreams: ["a"], cut: ["a", "-1"] };
   Object.assign(calls, { closeStream: ["a"], delete: ["a"], follow: ["a"], work: ["r", "a", () => {}], appendMessage: ["a"], readMessages: [1] });
-  Object.assign(calls, { info: ["a"], fork: ["a", "b"], setLifetime: ["a"], keep: ["a"], watch: ["a/"], commit: [[]] });
+  Object.assign(calls, { info: ["a"], fork: ["a", "b"], setLifetime: ["a"], keep: ["a"], watch: ["a/"], feed: ["a/"], commit: [[]] });
   const methods = Object.getOwnPropertyNames(Client.prototype).filter((name) => !["constructor", "url", "drain"].includes(name));
   assert.deepEqual(Object.keys(calls).sort(), methods.sort());
   const all = Object.entries(calls).map(([name, args]) => [name, (options) => client[name](...args, options)]);

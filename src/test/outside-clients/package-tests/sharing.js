@@ -46,7 +46,7 @@ test("shared writes store what single ones store", async (t) => {
     const offsets = await Promise.all(names.map(append));
     assert.equal(requests.every(isShared), shareRequests);
     for (const [index, name] of names.entries()) assert.equal(await append(name, index), offsets[index], "the key is the same on both routes");
-    stored.push(await Promise.all(names.map(async (name) => [{ ...(await direct.read(name)), stream: 0, offset: 0 }, { ...(await direct.info(name)), name: 0, offset: 0 }])));
+    stored.push(await Promise.all(names.map(async (name) => [{ ...(await direct.read(name)), stream: 0, offset: 0 }, { ...(await direct.info(name)), name: 0, id: 0, offset: 0 }])));
   }
   assert.deepEqual(stored[0], stored[1]);
 });
@@ -66,7 +66,7 @@ test("a refused write fails alone, with the error that it gets without sharing",
       client.append(names[4], 1, { at: null }),
       client.append(names[5], 1, { key: "k".repeat(201) }),
       client.appendAll(names[6], []),
-      client.create(`${names[7]}/half`, { maxBytes: 0.5 }),
+      client.create(`${names[7]}/long`, { ttlMs: 1e15 }),
       client.create(`${names[7]}/capped`, { maxAppends: 5 }),
       ...appendToAll(client, names.slice(8)),
     ];

@@ -183,6 +183,17 @@ class Blocking(Jobs):
 class Asyncio(Blocking):
     is_async = True
 
+    def test_handlers_that_await_and_then_block_beyond_the_lease_run_once(self):
+        async def handler(job):
+            runs.extend(job.values)
+            await asyncio.sleep(0.2)
+            time.sleep(0.22)
+
+        self.add(32)
+        self.worker, runs = self.client(), []
+        self.finish(background(self.worker.work, "pool", self.name, handler, concurrency=32, lease=6))
+        self.assertEqual(sorted(runs), list(range(32)))
+
 
 class Interruptions(Jobs):
     def test_a_cancelled_worker_stops_its_handlers_and_releases_their_jobs(self):

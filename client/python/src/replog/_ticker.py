@@ -17,16 +17,28 @@ class Ticker:
         self._lock = threading.Lock()
         self._functions: set[Callable[[], None]] = set()
         self._is_running = False
+        self._ticked_at = self._longest_gap = 0.0
 
     def add(self, function: Callable[[], None]) -> None:
         with self._lock:
             if not self._is_running:
                 self._transport.runtime.spawn("replog-lease", self._run)
-                self._is_running = True
+                self._is_running, self._ticked_at = True, time.monotonic()
             self._functions.add(function)
 
     def remove(self, function: Callable[[], None]) -> None:
         self._functions.discard(function)
+
+    def take_stall(self) -> float:
+        """Returns the longest time without a tick since the last call."""
+        if self._is_running:
+            self._note_gap()
+        gap, self._longest_gap = self._longest_gap, 0
+        return gap
+
+    def _note_gap(self) -> None:
+        now = time.monotonic()
+        self._ticked_at, self._longest_gap = now, max(self._longest_gap, now - self._ticked_at)
 
     def tick(self) -> None:
         for function in self._functions.copy():
@@ -36,6 +48,7 @@ class Ticker:
         try:
             while True:
                 await self._transport.pause(time.monotonic() + TICK, outlives_close=True)
+                self._note_gap()
                 with self._lock:
                     if not self._functions:
                         self._is_running = False

@@ -8,6 +8,7 @@ from ._ticker import TICK, Ticker
 
 _STEP = 0.01
 _LONGEST_PAUSE = 1  # during an outage, the reports get no answer
+_LONGEST_PAUSE_OF_CLAIMS = 5
 
 
 class Turnstile:
@@ -30,12 +31,17 @@ class Turnstile:
         try:
             async with self._queue:
                 if time.monotonic() - self._free_at >= TICK:
-                    await self._pause()
+                    await self._pause(_LONGEST_PAUSE)
         finally:
             self._waiting -= 1
 
-    async def _pause(self) -> None:
-        end = time.monotonic() + _LONGEST_PAUSE
+    async def before_claim(self, lease: float) -> None:
+        """After a stall, lets the positions go first. A claim would get the done jobs whose leases have run out."""
+        while self._ticker.take_stall() > max(lease / 3, 2 * TICK):
+            await self._pause(min(lease, _LONGEST_PAUSE_OF_CLAIMS))
+
+    async def _pause(self, seconds: float) -> None:
+        end = time.monotonic() + seconds
         self._ticker.tick()
         await asyncio.sleep(_STEP)
         while self._is_reporting() and time.monotonic() < end:

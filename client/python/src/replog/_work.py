@@ -132,6 +132,8 @@ class Worker:
     async def _claim(self, claim: Request) -> list[dict[str, Any]]:
         """Claims at most one page for each free place, so that no lease runs out in a queue."""
         free = await self._places.await_free() if self._places else 1
+        if self.turnstile:
+            await self.turnstile.before_claim(self.lease)
         if self.is_draining():
             return []
         if free > 1:

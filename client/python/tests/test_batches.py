@@ -65,8 +65,8 @@ class Blocking(Held):
         self.producer(client, create={"content_type": "text/plain", "ttl": 600}).close()
         self.node.create(self.name, "text/plain", ttl=600)  # fails with other settings
         self.producer(client, create=True).close()
-        refused = self.producer(client, self.name + "/capped", create={"max_appends": 0})
-        self.assertEqual(self.raised(replog.ReplogError, refused.close).status, 400)
+        refused = self.producer(client, self.name + "/capped", create={"max_appends": 5})
+        self.assertEqual(self.raised(replog.ReplogError, refused.close).status, 409)  # compaction is off
 
     def test_a_refused_value_does_not_stop_the_producer(self):
         producer = self.producer(self.client(), create=True)

@@ -30,6 +30,35 @@ class Blocking(Test):
         self.raised(replog.GoneError, producer.flush)
         self.assertEqual(self.values(), ["other"])
 
+    def test_a_producer_does_not_go_on_in_a_stream_that_its_client_has_created_again(self):
+        client = self.client()
+        producer = client.producer(self.name, create=True)
+        producer = OnLoop(producer, self.loop) if self.is_async else producer
+        producer.send(1)
+        producer.flush()
+        self.node.delete(self.name)
+        client.append(self.name, "other", create=True)
+        producer.send(2)
+        self.raised(replog.GoneError, producer.flush)
+        self.assertEqual(self.values(), ["other"])
+
+    def test_a_second_write_with_create_survives_a_deletion_and_a_lost_response(self):
+        def lose(request):
+            request.forward()
+
+        def commit(value):
+            client.commit([replog.Write(self.name, [value], create=True)])
+
+        def append(value):
+            client.append(self.name, value, create=True)
+
+        for write in commit, append:
+            client = self.client(self.relay(first_then_node(Exchange.forward, lose)).url)
+            write(1)
+            self.node.delete(self.name)
+            write(2)
+            self.assertEqual(self.values(), [2])
+
     def test_it_creates_the_stream_if_its_first_attempt_has_not_arrived(self):
         lose = [lambda _: None]
         client = self.client((relay := self.relay(first_then_node(*lose, *[Exchange.forward] * 2, *lose))).url)
@@ -71,6 +100,11 @@ class Blocking(Test):
         client = self.client((relay := self.relay(Exchange.forward)).url)
         self.assertIn("ttl_s", str(self.raised(TypeError, client.append, self.name, 1, create={"ttl_s": 1})))
         self.raised(TypeError, client.append_all, self.name, [1], create={"content_type": "text/plain"})
+        for caps in {"max_appends": 0}, {"max_bytes": 1.5}, {"max_age": -1}, {"max_bytes": float("nan")}:
+            self.raised(ValueError, client.append, self.name, 1, create=caps)
+            self.raised(ValueError, client.create, self.name, **caps)
+        self.raised(TypeError, client.create, self.name, max_appends=True)
+        self.raised(ValueError, client.commit, [])
         self.assertEqual(relay.requests, [])
 
 

@@ -24,6 +24,7 @@ try:
         TokenError,
         UnavailableError,
     )
+    from ._feed import AsyncFeed, Feed, FeedAppend, FeedDeletion, FeedPage
     from ._follow import AsyncFollower, Follower
     from ._history import Append, HistoryPage
     from ._info import StreamDetails, StreamInfo
@@ -42,6 +43,7 @@ __all__ = [
     "NOW",
     "Append",
     "AsyncClient",
+    "AsyncFeed",
     "AsyncFollower",
     "AsyncJob",
     "AsyncPools",
@@ -52,6 +54,10 @@ __all__ = [
     "ClientClosedError",
     "DecodeError",
     "Expect",
+    "Feed",
+    "FeedAppend",
+    "FeedDeletion",
+    "FeedPage",
     "Follower",
     "GoneError",
     "HistoryPage",

@@ -9,6 +9,7 @@ import re
 import time
 from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Generator, Iterable, Iterator, Mapping
 from contextlib import AbstractContextManager, nullcontext, suppress
+from datetime import datetime
 from functools import cached_property, partial, wraps
 from typing import Any, ClassVar, Concatenate, cast
 
@@ -19,6 +20,7 @@ from ._cluster import Cluster, Token
 from ._commits import Writes, commit
 from ._credentials import default_authorities, read_authority, read_token
 from ._errors import ReplogError
+from ._feed import AsyncFeed, Feed, Known
 from ._follow import AsyncFollower, Follower, Streams
 from ._history import HistoryPage, Read
 from ._jobs import AsyncJob, Job
@@ -321,6 +323,35 @@ class Client(_Client):
         """
         return Watcher(self._cluster, prefix, on_error, deadline)
 
+    def feed(
+        self,
+        prefixes: str | Iterable[str] = "",
+        *,
+        after: str | None = None,
+        since: datetime | None = None,
+        known: Known | None = None,
+        follow: bool = True,
+        on_error: Callable[[ReplogError], object] | None = None,
+        deadline: float | None = None,
+    ) -> Feed:
+        """Yields the appends and deletions of all streams under up to 16 prefixes, in the log's order.
+
+        A prefix is empty, or ends in "/". A page never ends inside a commit. Store its cursor together with its effect.
+
+        after: the cursor of a page, or NOW. By default the feed begins with the oldest append.
+        since: without `after`, begins with the first append of this time or later. Earlier ones may come too.
+        known: returns the name and id of each stream in your tables. If the log has dropped deletions after the cursor,
+            the feed calls it, and yields a deletion for each that is gone. Without it, the feed then raises GoneError.
+        follow: with False, the feed ends after the first page that is up to date.
+
+        A page is empty if only its cursor is new, or if it is the first that is up to date. After any other GoneError,
+        rebuild your tables, or accept a loss and go on after problem["skipCursor"], if the error has that.
+
+        The feed waits through outages. `on_error`, `deadline` and `close` act as for a watcher, so an export is whole
+        only if its last page is up to date. Every node needs version 0.14.0 or later.
+        """
+        return Feed(self._cluster, prefixes, after, since, known, follow, on_error, deadline)
+
     def work(
         self,
         reader: str,
@@ -480,6 +511,20 @@ class AsyncClient(_Client):
     ) -> AsyncWatcher:
         """Like Client.watch."""
         return AsyncWatcher(self._cluster, prefix, on_error, deadline)
+
+    def feed(
+        self,
+        prefixes: str | Iterable[str] = "",
+        *,
+        after: str | None = None,
+        since: datetime | None = None,
+        known: Known | None = None,
+        follow: bool = True,
+        on_error: Callable[[ReplogError], object] | None = None,
+        deadline: float | None = None,
+    ) -> AsyncFeed:
+        """Like Client.feed. `known` may be async."""
+        return AsyncFeed(self._cluster, prefixes, after, since, known, follow, on_error, deadline)
 
     async def work(
         self,

@@ -21,6 +21,7 @@ from ._errors import (
     describe,
     is_from_node,
     named,
+    says,
 )
 from ._gates import Gate
 from ._membership import HEADER, Membership
@@ -80,6 +81,10 @@ class Cluster:
     def is_closed(self) -> bool:
         return self.transport.closed_at is not None
 
+    @property
+    def node_count(self) -> int:
+        return len(self._urls)
+
     def is_over(self, end: float) -> bool:
         """Returns whether the loop of a follower or a watcher must end."""
         return self.is_closed or time.monotonic() >= end
@@ -112,6 +117,23 @@ class Cluster:
             raise error
         await self.runtime.call(partial(on_error, error))
         await self.transport.pause(min(pause_after(mishaps), end))
+
+    async def persist[T](
+        self, request: Request, parse: Callable[[Response], T], on_error: Callable[[ReplogError], object] | None
+    ) -> T | None:
+        """Sends the request of a watcher or a feed through any outage. Returns None at its deadline, and at `close`."""
+        request.lane, request.is_endless, request.wraps_token_failure = None, True, on_error is not None
+        mishaps, has_renewed = 0, False
+        while True:
+            try:
+                return await self.send(request, parse)
+            except ReplogError as error:
+                if self.is_over(request.until):
+                    return None
+                if not says(error, 403):
+                    await self.outlast(error, on_error, mishaps := mishaps + 1, request.until)
+                elif has_renewed or not (has_renewed := self.forget_token()):
+                    raise
 
     def queue(self, request: Request, names: Iterable[Hashable], width: int) -> _Queue:
         """Its `async with` waits until, for each name, fewer than `width` earlier requests with that name run."""
@@ -250,6 +272,9 @@ class Cluster:
             return False
         if "afterGap" in failure.error.problem:  # the archive has lost these entries
             return False
+        if request.tries_after_404 and says(failure.error, 404):
+            request.tries_after_404 -= 1
+            return True
         if failure.error.status == 421:
             return len(self._urls) > 1
         return isinstance(failure.error, UnavailableError) or (failure.error.status == 500 and request.is_endless)

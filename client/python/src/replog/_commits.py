@@ -129,6 +129,8 @@ async def commit(
 ) -> list[str]:
     """`guard` becomes the last write. It refuses a repetition, so the commit then needs neither producer nor call."""
     parts = [_part_of(write, encoder) for write in (*writes, *([guard] if guard else []))]
+    if not parts:
+        raise ValueError("a commit needs at least one write")
     names = [part.members["stream"] for part in parts]
     appends, of_key = [part for part in parts if part.content and not guard], None
     if key is None or key is False:
@@ -145,7 +147,8 @@ async def commit(
             await await_producers(cluster, name, request.until)
         try:
             if numbered:
-                return await store_once(cluster, numbered.members["stream"], request, of_key, send)
+                members = numbered.members
+                return await store_once(cluster, members["stream"], request, of_key, send, "create" in members)
             return (await send(None))[0]
         except ReplogError as error:
             if "failed" in error.problem:

@@ -142,7 +142,9 @@ class EventStream:
 
 @lru_cache(maxsize=256, typed=True)
 def _parameter(name: str, value: object) -> str:
-    return f"{name}={quote(str(value), safe='')}"
+    """A tuple repeats the parameter."""
+    values = value if isinstance(value, tuple) else (value,)
+    return "&".join(f"{name}={quote(str(one), safe='')}" for one in values)
 
 
 def has_events(request: Request, response: Response) -> bool:

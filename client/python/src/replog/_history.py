@@ -3,7 +3,8 @@
 import base64
 import re
 from collections.abc import Awaitable, Callable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
+from datetime import datetime
 from functools import partial
 from typing import Any, Protocol, overload
 
@@ -13,9 +14,9 @@ from ._json import decode
 from ._pages import BEGINNING, NOW, Page, path_of
 from ._request import Request
 from ._response import Response
+from ._times import time_of
 
 _EMPTY = re.compile(r"0+\D")  # the offset at which a stream without appends ends
-
 
 
 @dataclass(frozen=True, init=False)
@@ -26,11 +27,13 @@ class Append:
     """Its messages, in a JSON stream."""
     data: bytes
     """Its bytes, in any other stream."""
+    time: datetime | None = field(default=None, compare=False)
+    """When the master stored it. None if that was version 0.13.0."""
 
-    def __init__(self, offset: str, values: list[Any], data: bytes) -> None:
+    def __init__(self, offset: str, values: list[Any], data: bytes, time: datetime | None = None) -> None:
         """Takes half the time of the constructor that a frozen class would get."""
         members = self.__dict__
-        members["offset"], members["values"], members["data"] = offset, values, data
+        members["offset"], members["values"], members["data"], members["time"] = offset, values, data, time
 
 
 @dataclass(frozen=True)
@@ -47,7 +50,9 @@ class Read[Plain, History](Protocol):
     """The type of a client's method `read`, whose result depends on its options."""
 
     @overload
-    def __call__(self, name: str, offset: str = BEGINNING, *, deadline: float | None = None) -> Plain:
+    def __call__(
+        self, name: str, offset: str = BEGINNING, *, since: datetime | None = None, deadline: float | None = None
+    ) -> Plain:
         """Returns all that the stream has after an offset, however long it is."""
 
     @overload
@@ -55,7 +60,15 @@ class Read[Plain, History](Protocol):
         """Returns the last appends before an offset, each with its offset."""
 
     @overload
-    def __call__(self, name: str, offset: str = BEGINNING, *, limit: int, deadline: float | None = None) -> History:
+    def __call__(
+        self,
+        name: str,
+        offset: str = BEGINNING,
+        *,
+        limit: int,
+        since: datetime | None = None,
+        deadline: float | None = None,
+    ) -> History:
         """Returns the first appends after an offset, each with its offset."""
 
 
@@ -78,7 +91,14 @@ _Get = Callable[[Mapping[str, str | int]], Awaitable[_Part]]
 
 
 async def read_history(
-    cluster: Cluster, name: str, offset: str, last: int | None, before: str | None, limit: int | None, end: float
+    cluster: Cluster,
+    name: str,
+    offset: str,
+    last: int | None,
+    before: str | None,
+    limit: int | None,
+    since: str | None,
+    end: float,
 ) -> HistoryPage:
     if last is None and before is not None:
         raise ValueError("before needs last, the number of appends to read")
@@ -86,9 +106,12 @@ async def read_history(
         raise ValueError("give last to read backwards or limit to read forwards, not both")
     if last is not None and offset != BEGINNING:
         raise ValueError("last takes no offset; before names the end of the page")
+    if last is not None and since:
+        raise ValueError("since reads forwards, so it takes limit in place of last")
 
     def get(query: Mapping[str, str | int]) -> Awaitable[_Part]:
-        request = Request("GET", f"/v1/stream/{path_of(name)}", {**query, "show": "appends"}, stream=name, until=end)
+        whole_query = {**query, "show": "appends", "since": since}
+        request = Request("GET", f"/v1/stream/{path_of(name)}", whole_query, stream=name, until=end)
         return cluster.send(request, partial(_part, name))
 
     if last is None:
@@ -135,7 +158,12 @@ def _part(name: str, response: Response) -> _Part:
     if cause:
         raise named(DecodeError, cause, name)
     appends = [
-        Append(one["offset"], one.get("messages", []), base64.b64decode(one["base64"]) if "base64" in one else b"")
+        Append(
+            one["offset"],
+            one.get("messages", []),
+            base64.b64decode(one["base64"]) if "base64" in one else b"",
+            time_of(one.get("time")),
+        )
         for one in wire["appends"]
     ]
     skipped = int(headers.get("replog-skipped", 0))

@@ -1,8 +1,8 @@
 """What a node tells about streams without reading them."""
 
 from collections.abc import AsyncIterator, Mapping
-from dataclasses import dataclass
-from datetime import UTC, datetime
+from dataclasses import dataclass, field
+from datetime import datetime
 from functools import partial
 from typing import Any
 
@@ -11,6 +11,7 @@ from ._errors import ReplogError, UnavailableError
 from ._pages import NOW, path_of
 from ._request import Request
 from ._response import Response
+from ._times import time_of
 
 
 @dataclass(frozen=True)
@@ -26,6 +27,8 @@ class StreamInfo:
     ttl: int | None = None
     """The stream expires after this time without a use."""
     expires_at: datetime | None = None
+    id: str | None = field(default=None, compare=False)
+    """Tells the stream from earlier ones of its name. A node of 0.13.0 sends it only in a watch."""
 
 
 @dataclass(frozen=True)
@@ -43,6 +46,8 @@ class StreamDetails:
     max_appends: int | None
     max_bytes: int | None
     max_age: int | None
+    id: str | None = field(default=None, compare=False)
+    """Tells the stream from earlier ones of its name. A node of 0.13.0 sends it only in a watch."""
 
 
 async def list_streams(
@@ -52,7 +57,7 @@ async def list_streams(
     after, end = None, until(deadline)
     while True:
         request = Request("GET", "/v1/streams", {"prefix": prefix, "after": after}, until=end)
-        streams, after = await cluster.send(request, _listed)
+        streams, after = await cluster.send(request, listed)
         for stream in streams:
             yield stream
         if after is None:
@@ -78,11 +83,11 @@ async def look_up(cluster: Cluster, name: str, end: float) -> StreamDetails:
 
 def info_of(wire: Mapping[str, Any]) -> StreamInfo:
     """Converts an item of a list or a watch."""
-    lifetime = wire.get("ttlSeconds"), _time(wire.get("expiresAt"))
-    return StreamInfo(wire["name"], wire["contentType"], wire["offset"], wire["appends"], wire["closed"], *lifetime)
+    optional = wire.get("ttlSeconds"), time_of(wire.get("expiresAt")), wire.get("id")
+    return StreamInfo(wire["name"], wire["contentType"], wire["offset"], wire["appends"], wire["closed"], *optional)
 
 
-def _listed(response: Response) -> tuple[list[StreamInfo], str | None]:
+def listed(response: Response) -> tuple[list[StreamInfo], str | None]:
     page = response.json()
     return [info_of(one) for one in page["streams"]], page["next"]
 
@@ -99,17 +104,9 @@ def _details(name: str, response: Response) -> StreamDetails:
         headers["stream-next-offset"],
         "stream-closed" in headers,
         number("stream-ttl"),
-        _time(headers.get("stream-expires-at")),
+        time_of(headers.get("stream-expires-at")),
         number("replog-max-appends"),
         number("replog-max-bytes"),
         number("replog-max-age"),
+        headers.get("replog-stream-id"),
     )
-
-
-def _time(text: str | None) -> datetime | None:
-    """A time outside the years 1 to 9999, which Python lacks, becomes the nearest one."""
-    if text is None:
-        return None
-    if text.startswith(("+", "-", "0000")):
-        return (datetime.max if text[0] == "+" else datetime.min).replace(tzinfo=UTC)
-    return datetime.fromisoformat(text)

@@ -9,9 +9,9 @@ from typing import Any
 
 from ._commits import Expect, Position, Write, Writes, safe_offsets
 from ._errors import JobLostError, OutcomeUnknownError, ReplogError, named
-from ._lifetimes import in_utc
 from ._pages import Page
 from ._runtime import finish
+from ._times import in_utc
 
 type Commit = Callable[[Writes, float | None], Awaitable[list[str]]]
 """Commits writes, and then the job's position, within a deadline."""

@@ -3,7 +3,7 @@
 The client never repeats a change that may have succeeded, because that could undo somebody's later one.
 """
 
-from datetime import UTC, datetime
+from datetime import datetime
 
 from ._cluster import Cluster, no_content, until
 from ._errors import OutcomeUnknownError
@@ -11,6 +11,7 @@ from ._info import look_up
 from ._pages import path_of
 from ._request import Request
 from ._streams import await_producers, checked_at, seconds_of, turn
+from ._times import in_utc
 
 
 async def set_lifetime(
@@ -38,17 +39,6 @@ async def set_lifetime(
 async def keep(cluster: Cluster, name: str, *, at: str | None = None, deadline: float | None = None) -> None:
     """Like set_lifetime, but the stream no longer expires."""
     await _change(cluster, name, None, None, at, deadline)
-
-
-def in_utc(option: str, time: object) -> datetime:
-    if not isinstance(time, datetime):
-        raise TypeError(f"{option} must be a datetime, not {time!r}")
-    if time.utcoffset() is None:
-        raise ValueError(f"{option} needs a time zone, such as that of datetime.now(UTC)")
-    try:
-        return time.astimezone(UTC)
-    except OverflowError:
-        raise ValueError(f"{option} must lie in the years 1 to 9999 in UTC, not at {time}") from None
 
 
 def _as_stored(time: datetime | None) -> datetime | None:

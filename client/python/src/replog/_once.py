@@ -39,12 +39,16 @@ def refuses_call(error: ReplogError) -> bool:
     return says(error, 400) and 'has the unknown member "call"' in str(error.problem.get("detail"))
 
 
-async def store_once[T](cluster: Cluster, name: str, request: Request, of_key: str | None, send: Send[T]) -> T:
+async def store_once[T](
+    cluster: Cluster, name: str, request: Request, of_key: str | None, send: Send[T], may_create: bool
+) -> T:
     """Sends a write as the producer of a key, or else with the client's next number in this stream."""
     if of_key:
         return (await send(Producer(of_key)))[0]
     producers, may_change_id = cluster.transport.producers, True
     with producers.lend(name, cluster.patience) as producer:
+        if may_create and producer.number > 0:  # a new stream takes only the number 0
+            producers.begin_epoch(producer)
         while True:
             try:
                 result, is_duplicate = await send(producer)

@@ -1,7 +1,8 @@
 import base64
 import json
 from collections.abc import Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from datetime import datetime
 from functools import lru_cache
 from typing import Any, Final
 from urllib.parse import quote
@@ -10,6 +11,7 @@ from ._cluster import Cluster
 from ._json import decode_pages
 from ._request import Request
 from ._response import Response
+from ._times import time_of
 
 BEGINNING: Final = "-1"
 """The offset before the first append."""
@@ -34,12 +36,15 @@ class Page:
     """No data will ever follow."""
     skipped: int
     """In a read from the beginning, the number of earlier appends that are gone."""
+    time: datetime | None = field(default=None, kw_only=True, compare=False)
+    """In a job or a follower's page, the time of the first append. None if version 0.13.0 has stored it."""
 
 
 def page_of(wire: Mapping[str, Any]) -> Page:
     """Converts a page of a poll or a claim."""
     data = base64.b64decode(wire["base64"]) if "base64" in wire else b""
-    return Page(wire["name"], wire.get("messages", []), data, wire["next"], wire["closed"], wire.get("skipped", 0))
+    values, time = wire.get("messages", []), time_of(wire.get("time"))
+    return Page(wire["name"], values, data, wire["next"], wire["closed"], wire.get("skipped", 0), time=time)
 
 
 async def poll(

@@ -34,7 +34,7 @@ class TimeLimit:
 class Request:
     method: str
     path: str
-    query: Mapping[str, str | int | None] = field(default_factory=dict)
+    query: Mapping[str, str | int | tuple[str, ...] | None] = field(default_factory=dict)
     headers: Mapping[str, str | None] = field(default_factory=dict)
     body: bytes | None = None
     stream: str | None = None  # for the errors
@@ -53,6 +53,7 @@ class Request:
     lane: str | None = "calls"  # each lane bounds its concurrent requests; polls and workers have none
     is_endless: bool = False  # is repeated without a time limit, also after 500
     waits_for_first_node: bool = False
+    tries_after_404: int = 0  # a node of an earlier version lacks the route, but the next one may have it
     takes_turns: bool = False  # other requests wait, so a 503 ends the call after a second
     wraps_token_failure: bool = False  # in a TokenError
     outlives_close: bool = False  # for a moment, to hand a job back

@@ -5,6 +5,7 @@ import json
 import math
 from collections.abc import Awaitable, Callable, Coroutine, Hashable, Iterable, Mapping
 from contextlib import AbstractAsyncContextManager, nullcontext, suppress
+from datetime import datetime
 from functools import partial
 from typing import Any, TypedDict
 
@@ -30,6 +31,7 @@ from ._pages import BEGINNING, JSON, NOW, Page, page_of, path_of, poll
 from ._producers import Key, Producer, producer_of_key
 from ._request import Request, TimeLimit
 from ._response import Response, is_framed
+from ._times import since_of
 from ._writes import Content, append_write
 
 
@@ -73,7 +75,7 @@ async def create(
 
     The stream expires after `ttl` without a use. With a `max_` cap, it keeps only its end.
     """
-    settings = StreamSettings(ttl=_first_ttl(ttl), max_appends=max_appends, max_bytes=max_bytes, max_age=max_age)
+    settings = _checked(StreamSettings(ttl=ttl, max_appends=max_appends, max_bytes=max_bytes, max_age=max_age))
     request = _request("PUT", name, until(deadline), is_write=True)
     async with turn(cluster, name, request):
         await _create(cluster, name, content_type, settings, request)
@@ -136,7 +138,18 @@ def settings_of(create: Create) -> StreamSettings | None:
     known = StreamSettings.__annotations__
     if unknown := [str(setting) for setting in create if setting not in known]:
         raise TypeError(f"create has no setting {' or '.join(unknown)}; it takes {', '.join(known)}")
-    return StreamSettings(**create) | {"ttl": _first_ttl(create.get("ttl"))}
+    return _checked(create)
+
+
+def _checked(settings: StreamSettings) -> StreamSettings:
+    for name in "max_appends", "max_bytes", "max_age":
+        if (cap := settings.get(name)) is None:
+            continue
+        if not isinstance(cap, int | float) or isinstance(cap, bool):
+            raise TypeError(f"{name} must be a number, not {cap!r}")
+        if not 0 < cap < math.inf or (cap % 1 and name != "max_age"):  # a time is rounded up, as a TTL is
+            raise ValueError(f"{name} must be a whole number from 1 on, not {cap}")
+    return StreamSettings(**settings) | {"ttl": _first_ttl(settings.get("ttl"))}
 
 
 def creation_of(settings: StreamSettings, content_type: str) -> dict[str, object]:
@@ -232,6 +245,7 @@ async def read(
     last: int | None = None,
     before: str | None = None,
     limit: int | None = None,
+    since: datetime | None = None,
     deadline: float | None = None,
 ) -> Page:
     """Returns all that the stream has after an offset, however long it is, or a number of appends with their offsets.
@@ -239,16 +253,18 @@ async def read(
     last: reads this many appends, the newest ones before `before`. Fewer mean that the stream has no older ones.
     before: the `start` of a newer page, or the offset of an append, which the page then includes. The end by default.
     limit: reads this many appends after the offset. Fewer mean that the stream has no newer ones.
+    since: without an offset, begins with the first append of this time or later. Earlier ones may come too.
 
     Only a read with `last` or `limit` returns a HistoryPage, which has `start` and `appends`. If a cap, a cut or
     retention has passed `before`, the read raises GoneError. If that happens during the call, the page ends there.
     """
     if last is not None or before is not None or limit is not None:
-        return await read_history(cluster, name, offset, last, before, limit, until(deadline))
+        return await read_history(cluster, name, offset, last, before, limit, since_of(since), until(deadline))
     values: list[Any] = []
     data, skipped, end = bytearray(), 0, until(deadline)
     while True:
-        part = await cluster.send(_request("GET", name, end, query={"offset": offset}), partial(_part, name))
+        request = _request("GET", name, end, query={"offset": offset, "since": since_of(since)})
+        part = await cluster.send(request, partial(_part, name))
         page, is_last = part or await _part_from_poll(cluster, name, offset, end)
         values += page.values
         data += page.data
@@ -381,15 +397,14 @@ async def _send_once(
                     raise
                 elif may_put:  # a node of 0.13.0 has ignored Replog-Create, or a proxy has dropped it
                     may_put, conflict = False, await _create_if_absent(cluster, name, content.type, settings, request)
-                    if producer.number > 0:
-                        cluster.transport.producers.begin_epoch(producer)
+                    request.restate, request.headers = None, {**request.headers, "Replog-Create": None}
                 else:
                     raise conflict or error from None
         if continuity:
             await continuity.after_append(producer, response.headers)
         return response, response.status_code == 204
 
-    return await store_once(cluster, name, request, of_key, send)
+    return await store_once(cluster, name, request, of_key, send, settings is not None)
 
 
 def _state_creation(creation: dict[str, object], call: Call, request: Request) -> None:

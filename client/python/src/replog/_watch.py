@@ -12,7 +12,7 @@ from typing import Literal
 
 from ._cluster import Cluster, until
 from ._connection import EventStream, NoResponse
-from ._errors import ReplogError, describe, is_from_node
+from ._errors import ReplogError, describe
 from ._events import EventParser
 from ._info import StreamInfo, info_of
 from ._outages import log
@@ -71,21 +71,9 @@ class _Watcher:
 
     async def _connect(self, end: float) -> EventStream | None:
         """Returns None at the deadline, and when the client is closed."""
-        mishaps, has_renewed = 0, False
-        while True:
-            query, headers = {"prefix": self._prefix, "live": "sse"}, {"Accept-Encoding": "identity"}
-            request = Request("GET", "/v1/streams", query, headers, until=end, lane=None, is_endless=True)
-            request.wants_events, request.wraps_token_failure = True, self._on_error is not None
-            try:
-                return await self._cluster.send(request, _events)
-            except ReplogError as error:
-                status = error.status if is_from_node(error.problem) else None
-                if self._cluster.is_over(end):
-                    return None
-                if status != 403:
-                    await self._cluster.outlast(error, self._on_error, mishaps := mishaps + 1, end)
-                elif has_renewed or not (has_renewed := self._cluster.forget_token()):
-                    raise
+        query, headers = {"prefix": self._prefix, "live": "sse"}, {"Accept-Encoding": "identity"}
+        request = Request("GET", "/v1/streams", query, headers, until=end, wants_events=True)
+        return await self._cluster.persist(request, _events, self._on_error)
 
     async def _read(self, events: EventStream, end: float) -> bytes:
         """Returns no bytes if the response has ended, has broken, or is silent."""

@@ -107,6 +107,13 @@ public final class ImportCommand extends ReplogCommand {
             "Warning: %s lacks the beginning of the stream %s, so it cannot be read%n",
             name(), StreamName.toPath(stream));
       }
+      if (source.isMarked()) {
+        err.printf(
+            "Warning: %s ends before it describes all its streams, so the nodes confirm no read of"
+                + " a stream. Repeat the export and the import, or enable streams to give the"
+                + " missing ones up%n",
+            name());
+      }
       if (source.isInsideFrame()) {
         throw new CommandFailedException(
             ("imported up to entry %d; %s has only a part of the next write of a stream. Repeat the"

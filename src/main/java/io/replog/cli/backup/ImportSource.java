@@ -9,7 +9,9 @@ import io.replog.core.stream.Renumbering;
 import io.replog.core.stream.StreamEntry;
 import io.replog.core.stream.StreamRow;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Deque;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -23,16 +25,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The entries of an export as {@link ImportCommand} sends them. An export shows no frames, so this
  * class finds the stream frames again, and corrects their links if the log had holes. It also notes
- * the streams whose beginning the file lacks. An {@link ImportMark} encloses the entries that a
- * compacted log needs until its streams are whole.
+ * the streams whose beginning the file lacks. An {@link ImportMark} encloses each run of entries
+ * within which the streams are not whole. The later lines of the file never move a mark, so an
+ * import can continue with a file that has grown.
  */
 final class ImportSource {
-  private enum Mark {
-    NOT_YET,
-    CREATED,
-    DELETED
-  }
-
   private final ExportedLines lines;
   private final Renumbering numbers = new Renumbering();
   private final KeptFrames entries;
@@ -47,10 +44,12 @@ final class ImportSource {
   /** The entries that the current stream frame still has to have. */
   private int restOfFrame;
 
-  private Mark mark = Mark.NOT_YET;
+  private final LateRows lateRows = new LateRows();
 
-  /** The entry that follows the mark's creation. */
-  private @Nullable Entry afterMark;
+  /** The entries of one frame that were read, but not yet returned. */
+  private final Deque<Entry> ahead = new ArrayDeque<>();
+
+  private boolean isMarked;
 
   private @Nullable Entry last;
 
@@ -75,13 +74,15 @@ final class ImportSource {
 
   /** Returns the next entry, null at the end. */
   @Nullable Entry next() throws IOException {
-    if (mark == Mark.CREATED && afterMark == null && !isInsideFrame() && !lines.needsMore()) {
-      mark = Mark.DELETED;
+    if (isMarked && ahead.isEmpty() && !isInsideFrame() && !needsMark()) {
+      isMarked = false;
       numbers.insertBefore(requireNonNull(last).sequence() + 1);
       return KeptFrames.changed(last, StreamEntry.KEY, ImportMark.deletion());
     }
-    Entry entry = afterMark == null ? read() : afterMark;
-    afterMark = null;
+    if (ahead.isEmpty()) {
+      readAhead();
+    }
+    Entry entry = ahead.poll();
     last = entry;
     if (entry == null) {
       return null;
@@ -91,9 +92,9 @@ final class ImportSource {
           "in %s, entry %d has a key, but lies inside the write of a stream"
               .formatted(name, entry.sequence()));
     }
-    if (mark == Mark.NOT_YET && beginsStreamFrame(entry) && lines.needsMore()) {
-      mark = Mark.CREATED;
-      afterMark = entry;
+    if (!isMarked && beginsStreamFrame(entry) && needsMark()) {
+      isMarked = true;
+      ahead.addFirst(entry);
       numbers.insertBefore(entry.sequence());
       return KeptFrames.changed(entry, StreamEntry.KEY, ImportMark.creation());
     }
@@ -108,6 +109,10 @@ final class ImportSource {
     if (lines.isCompacted() && isInsideFrame()) {
       entry =
           KeptFrames.changed(entry, entry.key(), numbers.relink(entry.sequence(), entry.payload()));
+    } else if (isInsideFrame()) {
+      entry =
+          KeptFrames.changed(
+              entry, entry.key(), numbers.stretch(entry.sequence(), entry.payload()));
     }
     restOfFrame = Math.max(0, restOfFrame - 1);
     return entry;
@@ -136,6 +141,11 @@ final class ImportSource {
     return lines.needsMore();
   }
 
+  /** Returns whether the entries so far leave an {@link ImportMark} in the cluster. */
+  boolean isMarked() {
+    return isMarked;
+  }
+
   /** Returns the live streams that have entries in the file, but not their first ones. */
   SortedSet<String> cutStreams() {
     return cutStreams;
@@ -152,6 +162,29 @@ final class ImportSource {
   /** Returns the last sequence of a stream frame that began before the file, or 0. */
   long lastLeftOut() {
     return lastLeftOut;
+  }
+
+  private boolean needsMark() {
+    return lines.needsMore() || lateRows.awaitsAny();
+  }
+
+  /** Reads the next entry. Of a trimmed log, it reads a whole frame, which a mark may precede. */
+  private void readAhead() throws IOException {
+    Entry first = read();
+    if (first == null) {
+      return;
+    }
+    ahead.add(first);
+    if (beginsStreamFrame(first) && !lines.isCompacted() && lines.firstSequence() > 1) {
+      for (int rest = StreamEntry.frameLength(first.payload()) - 1; rest > 0; rest--) {
+        Entry entry = read();
+        if (entry == null) {
+          return; // the import leaves this frame out
+        }
+        ahead.add(entry);
+      }
+      ahead.forEach(lateRows::add);
+    }
   }
 
   /**

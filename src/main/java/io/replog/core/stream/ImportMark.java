@@ -1,10 +1,10 @@
 package io.replog.core.stream;
 
 /**
- * A stream that exists while the import of a compacted log is unfinished. Such an import appends
- * the kept entries one by one, so the table may have only a part of a commit, and no node confirms
- * a read. The stream has expired, so a master with streams enabled deletes it if the import has
- * not.
+ * A stream that exists while an import leaves the table with only a part of a commit, so that no
+ * node confirms a read. The import of a compacted log appends the kept entries one by one, and that
+ * of a trimmed log can bring appends before their stream's row. The stream has expired, so a master
+ * with streams enabled deletes it if the import has not.
  */
 public final class ImportMark {
   /** No client can create a stream of this name. */

@@ -34,8 +34,8 @@ public final class Renumbering {
 
   private final NavigableMap<Long, Page> pages = new TreeMap<>();
 
-  /** The sequences before which the import adds an entry of its own. */
-  private final List<Long> insertions = new ArrayList<>();
+  /** The sequences before which the import adds an entry of its own, with their total so far. */
+  private final NavigableMap<Long, Long> insertions = new TreeMap<>();
 
   private long count;
   private long wholeFrom = Long.MAX_VALUE;
@@ -60,9 +60,9 @@ public final class Renumbering {
     wholeFrom++;
   }
 
-  /** Leaves one number free before a sequence. */
+  /** Leaves one number free before a sequence, which is not below that of an earlier call. */
   public void insertBefore(long sequence) {
-    insertions.add(sequence);
+    insertions.put(sequence, insertedUpTo(sequence) + 1);
   }
 
   public boolean survives(long sequence) {
@@ -78,6 +78,18 @@ public final class Renumbering {
     LongUnaryOperator link =
         back -> survives(sequence - back) ? own - numberFrom(sequence - back) : own;
     LongUnaryOperator first = back -> Math.max(1, own - numberFrom(sequence - back));
+    return withLinks(payload, link, first);
+  }
+
+  /**
+   * Like {@link #relink}, for a log without holes: a distance grows by the insertions within it.
+   */
+  public byte[] stretch(long sequence, byte[] payload) {
+    LongUnaryOperator link = back -> back + insertedUpTo(sequence) - insertedUpTo(sequence - back);
+    return insertions.isEmpty() ? payload : withLinks(payload, link, link);
+  }
+
+  private static byte[] withLinks(byte[] payload, LongUnaryOperator link, LongUnaryOperator first) {
     return withFields(
         payload,
         fields ->
@@ -108,7 +120,12 @@ public final class Renumbering {
 
   /** Returns the new number of the first entry at or after a sequence. */
   public long numberFrom(long sequence) {
-    return rank(sequence) + insertions.stream().filter(place -> place <= sequence).count();
+    return rank(sequence) + insertedUpTo(sequence);
+  }
+
+  private long insertedUpTo(long sequence) {
+    Map.Entry<Long, Long> last = insertions.floorEntry(sequence);
+    return last == null ? 0 : last.getValue();
   }
 
   private long rank(long sequence) {

@@ -9,7 +9,6 @@ import io.replog.storage.kept.Catalog;
 import io.replog.storage.kept.ServedCatalog;
 import io.replog.storage.log.SegmentedLog;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Tells a read of streams with {@code since} which parts of the log it may pass unread. Timestamps
@@ -50,9 +49,7 @@ public final class LogTimes implements SinceSearch.Timestamps {
       return inPacks(millis, from, catalog == null ? segmentsFrom : catalog.start(), found);
     }
     for (Catalog.File file : catalog.filesFrom(from)) {
-      LogStart before = placeBefore(catalog, file);
-      boolean isInOneEpoch = before != null && before.epochBefore() == file.end().epochBefore();
-      if (file.streamBytes() > 0 && (!isInOneEpoch || latestMillis(catalog, file) >= millis)) {
+      if (file.streamBytes() > 0 && latestMillis(catalog, file) >= millis) {
         return Math.max(from, Math.min(file.first(), found));
       }
     }
@@ -67,19 +64,17 @@ public final class LogTimes implements SinceSearch.Timestamps {
     return catalog == null || file == null ? Long.MAX_VALUE : latestMillis(catalog, file);
   }
 
-  /** Returns the latest timestamp that is known of a file. A rebuilt catalog knows none. */
+  /**
+   * Returns the latest timestamp that a file's entries can have; the highest long if the file may
+   * span epochs, or if the catalog was rebuilt and so lacks the timestamp.
+   */
   static long latestMillis(ServedCatalog catalog, Catalog.File file) {
-    LogStart before = placeBefore(catalog, file);
-    long end = file.end().timestampBefore();
-    return end == 0 || (before != null && before.timestampBefore() > end)
-        ? Long.MAX_VALUE
-        : Math.max(end, file.maxMillis());
-  }
-
-  private static @Nullable LogStart placeBefore(ServedCatalog catalog, Catalog.File file) {
     List<Catalog.File> files = catalog.files();
     int index = files.size() - catalog.filesFrom(file.first()).size();
-    return index == 0 ? null : files.get(index - 1).end();
+    long earliestEpoch = index == 0 ? 1 : files.get(index - 1).end().epochBefore();
+    LogStart end = file.end();
+    boolean isKnown = end.epochBefore() == earliestEpoch && end.timestampBefore() != 0;
+    return isKnown ? end.timestampBefore() : Long.MAX_VALUE;
   }
 
   /** Returns at most {@code end}, unless the segments follow the packs directly. */

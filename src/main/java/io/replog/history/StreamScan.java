@@ -34,7 +34,8 @@ public final class StreamScan {
      * Returns false to end the read.
      *
      * @param group is equal for the entries of one frame, and for those of one kept file
-     * @param millis the timestamp of the frame, or the latest one that is known of the kept file
+     * @param millis the timestamp of the frame, or the latest one that the kept file can have,
+     *     which is the highest long if nothing bounds it
      * @param isFrame false for an entry of a kept file
      */
     boolean visit(long sequence, byte[] payload, long group, long millis, boolean isFrame);

@@ -263,7 +263,8 @@ public final class FeedPage {
   /** Returns whether the entry is a change. */
   private boolean show(@Nullable StreamEntry entry, long sequence, long millis) {
     return switch (entry) {
-      case StreamEntry.Append append -> millis >= sinceMillis && showAppend(append, sequence);
+      case StreamEntry.Append append ->
+          millis >= sinceMillis && showAppend(append, sequence, millis);
       case StreamEntry.Delete(String name) -> showDeletion(name, sequence);
       case StreamEntry.State(StreamRow row) -> row.gone() && showDeletion(row.name(), sequence);
       case StreamEntry.Create _, StreamEntry.Update _, StreamEntry.Part _, StreamEntry.Copy _ ->
@@ -272,12 +273,13 @@ public final class FeedPage {
     };
   }
 
-  private boolean showAppend(StreamEntry.Append append, long sequence) {
+  private boolean showAppend(StreamEntry.Append append, long sequence, long millis) {
     try {
       Visible found = visible.find(append, sequence);
       if (found != null) {
         changes.appended(found);
-        sinceMillis = 0;
+        // an append of unknown age must not bring the whole later history with it
+        sinceMillis = millis == Long.MAX_VALUE ? sinceMillis : 0;
       }
       return found != null;
     } catch (UnreadableStreamException e) {

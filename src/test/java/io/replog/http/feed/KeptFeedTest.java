@@ -149,6 +149,33 @@ class KeptFeedTest {
   }
 
   @Test
+  void sinceOmitsNoAppendWithoutATimeInAFileThatSpansEpochs() {
+    feed.commitAt(0, "a=1", "old=1");
+    feed.compact(300, 1);
+    feed.commitAt(0, "a=2"); // its master's clock may have been ahead of the next one's
+    feed.commit("a=3");
+    feed.compact(300, 2);
+    feed.commitAt(0, "a=4", "old=2");
+    feed.compact(300, 2);
+    feed.commit("a=5");
+    String since = "since=" + Instant.ofEpochMilli(feed.commit("a=6"));
+
+    assertThat(feed.all("limit=1", since)).containsExactly("a=2", "a=6");
+    assertThat(api.get("/v1/stream/a?" + since).body()).isEqualTo("[2,3,4,5,6]");
+    assertThat(api.get("/v1/stream/old?" + since).body()).isEqualTo("[]");
+  }
+
+  @Test
+  void sinceOmitsNoAppendWithoutATimeInAFirstFileThatEndsInALaterEpoch() {
+    feed.commitAt(0, "a=1");
+    feed.compact(300, 2);
+    String since = "since=" + Instant.ofEpochMilli(feed.commit("a=2"));
+
+    assertThat(feed.all("", since)).containsExactly("a=1", "a=2");
+    assertThat(api.get("/v1/stream/a?" + since).body()).isEqualTo("[1,2]");
+  }
+
+  @Test
   void aMissingFileGets503UntilAnOperatorGivesItUpAndThen410() {
     for (int i = 1; i <= 3; i++) {
       feed.commit("a=" + i);

@@ -56,6 +56,11 @@ final class ScriptedFeed {
 
   /** Moves all appends of the log into a further kept file, also the dead ones. */
   void compact(int blockBytes) {
+    compact(blockBytes, 1);
+  }
+
+  /** Like {@link #compact(int)}, and the catalog says that the file ends in this epoch. */
+  void compact(int blockBytes, long epoch) {
     try (var draft = api.node.kept().directory().draft()) {
       KeptFileWriter writer = new KeptFileWriter(draft::write, blockBytes);
       List<KeptEntry> entries = new ArrayList<>();
@@ -72,7 +77,10 @@ final class ScriptedFeed {
         boundary = new LogStart(at + 1, entry.hash(), entry.epoch(), entry.timestamp());
       }
       if (writer.bytes() > 0) {
-        files.add(writer.finish(boundary, 0, 1));
+        var end =
+            new LogStart(
+                boundary.sequence(), boundary.hashBefore(), epoch, boundary.timestampBefore());
+        files.add(writer.finish(end, 0, 1));
         draft.install(files.getLast().name());
       }
     }

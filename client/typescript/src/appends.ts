@@ -165,10 +165,10 @@ export class Appends {
     const { at, keyId, creation, continuity } = sending;
     const create = creation && { ...creation, contentType: creation.contentType ?? content.type, call: randomId() };
     const post = (numbers: Numbers) => (create ? this.#postCreating(name, content, at, numbers, create, call) : this.#post(name, content, at, numbers, call));
-    if (!continuity) return this.once(name, keyId, call, post);
+    if (!continuity) return this.once(name, { keyId, creation }, call, post);
     let last: Numbers;
     const checked = (numbers: Numbers) => continuity.beforeAppend((last = numbers), call).then(() => post(numbers));
-    return this.once(name, keyId, call, checked).then((stored) => continuity.afterAppend(last, stored, call).then(() => stored));
+    return this.once(name, { keyId, creation }, call, checked).then((stored) => continuity.afterAppend(last, stored, call).then(() => stored));
   }
 
   /**
@@ -177,7 +177,7 @@ export class Appends {
    */
   async once<T extends { isDuplicate: boolean }>(
     name: string,
-    keyId: string | undefined,
+    { keyId, creation }: Pick<Sending, "keyId" | "creation">,
     call: Call,
     post: (numbers: Numbers) => Promise<T>,
     refusalIn = (error: unknown) => error,
@@ -185,7 +185,7 @@ export class Appends {
     if (keyId) return post({ id: keyId, epoch: 0, number: 0 }).catch((error: unknown) => Promise.reject(withLengthOfKey(name, keyId, error)));
     // only then does a repetition or a fence show that somebody else has this id
     const isSentOnce = () => !call.doubt?.elapsedMs && !call.doubt?.mayBeResent;
-    for (let numbers = this.#producer.take(name), hasNewId = false; ; numbers = this.#producer.beginEpoch(name)) {
+    for (let numbers = this.#producer.take(name, creation !== undefined), hasNewId = false; ; numbers = this.#producer.beginEpoch(name)) {
       let stored: T;
       try {
         stored = await post(numbers);
@@ -232,8 +232,6 @@ export class Appends {
       if (mayShare && refusesCall(error)) return this.#postCreating(name, content, at, numbers, create, call, false);
       if (!isRefusal(error, 404)) throw error;
     }
-    // the new stream would refuse a number above 0
-    if (numbers.number > 0) Object.assign(numbers, this.#producer.beginEpoch(name));
     return this.#createFor(name, { ...create, call: undefined }, call, () => this.#post(name, content, at, numbers, call));
   }
 

@@ -96,7 +96,7 @@ export async function commit(cluster: Cluster, appends: Appends, writes: Write[]
     }
   };
   const refusalIn = (error: unknown) => numbered && (error as ReplogError | undefined)?.failed?.get(parts.indexOf(numbered));
-  const store = (call: Call) => (numbered ? appends.once(numbered.members.stream, keyId, call, (numbers) => post(call, numbers), refusalIn) : post(call));
+  const store = (call: Call) => (numbered ? appends.once(numbered.members.stream, { keyId, creation: numbered.creation }, call, (numbers) => post(call, numbers), refusalIn) : post(call));
   return (await appends.inTurns(names, signal, store)).offsets;
 }
 

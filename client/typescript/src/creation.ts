@@ -70,6 +70,7 @@ export function settingsOf(name: string, settings: StreamSettings): Creation {
     const value = settings[setting] ?? undefined;
     if (value === undefined) return undefined;
     if (!Number.isFinite(value) || value <= 0) throw new TypeError(named(name, `${setting} must be a number above 0, not ${textOf(value)}`));
+    if (!unit && !Number.isSafeInteger(value)) throw new TypeError(named(name, `${setting} must be a whole number from 1 on, not ${value}`));
     return unit ? Math.ceil(value / unit) : value;
   };
   return { contentType: settings.contentType ?? undefined, ttl: number("ttlMs", 1000), maxAppends: number("maxAppends"), maxBytes: number("maxBytes"), maxAge: number("maxAgeMs", 1000) };

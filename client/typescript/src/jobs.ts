@@ -3,7 +3,7 @@ import { type Write, listOf, safeOffsetOf } from "./commits.js";
 import { JobLostError, OutcomeUnknownError, ReplogError, hasStatus, named, textOf } from "./errors.js";
 import { type CallOptions, known, signalOf } from "./options.js";
 import type { Page } from "./pages.js";
-import { type Duration, type Time, millisecondsOf, timeOf } from "./times.js";
+import { type Duration, type Time, endOfWait, millisecondsOf } from "./times.js";
 
 /** A page that a worker has claimed. A handler that names its type, and calls `defer`, `park` or `finish`, needs {@link ClaimedJob}. */
 export interface Job<T = unknown> extends Page<T> {
@@ -35,7 +35,7 @@ export interface ClaimedJob<T = unknown> extends Job<T> {
 export interface DeferOptions<T = Date, D = number> {
   /** Milliseconds, or a Temporal.Duration without months and years. At most 100 years. */
   delayMs?: D;
-  /** A time on the master's clock: a Date, a Temporal.Instant or a Temporal.ZonedDateTime. */
+  /** A time on the master's clock: a Date, a Temporal.Instant or a Temporal.ZonedDateTime. At most 100 years ahead. */
   until?: T;
   /** A further append ends the wait too. The job then has the stream's later appends as well. */
   wakeOnAppend?: boolean;
@@ -130,7 +130,7 @@ function deferralOf(options: DeferOptions<Time, Duration>): Action {
   const { delayMs, until, wakeOnAppend = false } = known("defer", options, "delayMs", "until", "wakeOnAppend");
   if ((delayMs === undefined) === (until === undefined)) throw new TypeError("defer needs exactly one of delayMs and until");
   if (typeof wakeOnAppend !== "boolean") throw new TypeError(`wakeOnAppend must be true or false, not ${textOf(wakeOnAppend)}`);
-  return delayMs === undefined ? { action: "defer", until: timeOf("until", until), wakeOnAppend } : { action: "defer", delayMs: millisecondsOf("delayMs", delayMs), wakeOnAppend };
+  return delayMs === undefined ? { action: "defer", until: endOfWait("until", until), wakeOnAppend } : { action: "defer", delayMs: millisecondsOf("delayMs", delayMs), wakeOnAppend };
 }
 
 function parkingOf(reason: string): Action {

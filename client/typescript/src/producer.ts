@@ -40,11 +40,11 @@ export class Producer {
   }
 
   /** Returns the numbers for a stream's next append. Unless {@link noteStored} follows, the append after it begins a new epoch. */
-  take(name: string): Numbers {
+  take(name: string, mayCreate: boolean): Numbers {
     const last = this.#stored.get(name);
     this.#stored.delete(name);
-    // A stream that has forgotten the producer refuses a number above 0. After a lost response, that refusal would leave the outcome unknown.
-    if (!last || (this.#isMarked && Date.now() - last.time > SURELY_REMEMBERED_MS)) return this.beginEpoch(name);
+    // A new stream, or one that has forgotten the producer, refuses a number above 0. After a lost response, that refusal would leave the outcome unknown.
+    if (!last || mayCreate || (this.#isMarked && Date.now() - last.time > SURELY_REMEMBERED_MS)) return this.beginEpoch(name);
     return { id: last.id, epoch: last.epoch, number: last.number + 1 };
   }
 

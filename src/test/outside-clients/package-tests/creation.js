@@ -30,6 +30,20 @@ test("nor does it reach a stream that somebody has created again, where a produc
   assert.deepEqual(await valuesOf(name), []);
 });
 
+test("an append with create does not hide from a producer that its stream was deleted", async () => {
+  for (const recreate of [(client, name) => client.append(name, 2, { create: true }), (client, stream) => client.commit([{ stream, append: [2], create: true }])]) {
+    const [name, client] = [await streamOf(), connect()];
+    const producer = client.producer(name);
+    await producer.send(1);
+    await producer.flush();
+    await direct.delete(name);
+    await recreate(client, name);
+    await producer.send(3);
+    await assert.rejects(producer.flush(), { name: "GoneError", stored: 0 });
+    assert.deepEqual(await valuesOf(name), [2]);
+  }
+});
+
 test("a repetition creates the stream if the first request is lost", async (t) => {
   const [name, { url, requests }] = [`${await streamOf()}/new`, await relay(t, (_, count) => ([1, 4].includes(count) ? "drop" : undefined))];
   const client = connect({ urls: url });
@@ -76,5 +90,6 @@ test("wrong settings are refused before a request", async () => {
   const client = connect({ fetch: assert.fail, patienceMs: 0 });
   await assert.rejects(client.append("a", 1, { create: { ttl: 1 } }), { name: "TypeError", message: /no setting ttl;/ });
   for (const ttlMs of [0, -1, NaN, Infinity, "1"]) await assert.rejects(client.create("a", { ttlMs }), /TypeError: a: ttlMs must be a number above 0/);
+  for (const cap of ["maxAppends", "maxBytes"]) await assert.rejects(client.create("a", { [cap]: 1.5 }), /TypeError: a: max\w+ must be a whole number from 1 on/);
   await assert.rejects(client.appendAll("a", [1], { create: { contentType: "text/plain" } }), TypeError);
 });

@@ -32,7 +32,7 @@ test("defer and expiresAt take the values of Temporal, and refuse those out of r
     if (count < 3) await direct.pools.retryStream("r", name, "-1");
   }
   assert.deepEqual(actionsOf(requests, "defer").map(({ until, delayMs }) => until ?? delayMs), ["2100-01-31T12:00:00.000Z", "2100-01-31T12:00:00.000Z", 608_400_001]);
-  const tooFar = [{ until: new Date(8.64e15) }, { until: time.add({ years: 8000 }) }, { delayMs: 1e300 }, ...[{ months: 1 }, { days: 40_000 }].map((parts) => ({ delayMs: Temporal.Duration.from(parts) }))];
+  const tooFar = [{ until: new Date(8.64e15) }, { until: time.add({ years: 8000 }) }, { until: Temporal.Now.zonedDateTimeISO().add({ years: 101 }) }, { delayMs: 1e300 }, ...[{ months: 1 }, { days: 40_000 }].map((parts) => ({ delayMs: Temporal.Duration.from(parts) }))];
   for (const options of tooFar) assert.throws(() => job.defer(options), /RangeError: (delayMs|until) must /);
   assert.throws(() => job.defer({ until: time.toPlainDateTime() }), /TypeError: until must /);
 

@@ -33,6 +33,8 @@ class ManualProgramsTest {
       use/shop.md | Orders and stock | python | it/manual/Shops
       use/shop.md | The timer | python | it/manual/Shops
       use/shop.md | The webhooks | python | it/manual/Shops
+      use/shop.md | Open orders | python | it/manual/ShopViewsIT
+      use/shop.md | Changes since yesterday | python | it/manual/ShopViewsIT
       use/shop.md | Run it | python python | it/manual/Shops
       use/workers.md | A worker | js | it/manual/ClientsPageIT
       use/workers.md | A pool of workers | js | it/streams/WorkersIT

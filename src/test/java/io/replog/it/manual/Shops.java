@@ -108,13 +108,12 @@ final class Shops implements AutoCloseable {
   }
 
   private Shop python(String tenants) throws IOException {
-    Files.writeString(
-        modules.resolve("shop.py"), replaced(printed("Orders and stock", 0), "15 * 60", "3"));
+    Files.writeString(modules.resolve("shop.py"), printed("Orders and stock", 0));
+    String timer = replaced(printed("The timer", 0), "minutes=15", "seconds=3");
     String replay = replaced(replaced(printed("Run it", 1), "acme", "down"), "print", "return ");
     String python = "" + PrintedPrograms.LIBRARIES.resolve("venv/bin/python");
     String sender = replaced(printed("The webhooks", 0), "http://localhost:8090", tenants);
-    List<String> sources =
-        List.of(printed("The timer", 0), replaced(sender, "10 * 3**attempt", "0.01 * attempt"));
+    List<String> sources = List.of(timer, replaced(sender, "10 * 3**attempt", "0.01 * attempt"));
     String line =
         "PYTHONPATH='%s' REPLOG_URL=%s exec venv/bin/python -B main.py".formatted(modules, urls);
     Workers workers =

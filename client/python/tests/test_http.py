@@ -151,6 +151,26 @@ class Blocking(Test):
         connections.get(timeout=WAIT).sendall(bytes(Reply(408)))
         self.assertEqual((client.append("a", 3), len(relay.requests)), ("1", 3))
 
+    def test_a_read_avoids_a_connection_that_its_server_has_just_ended(self) -> None:
+        connections = queue.Queue()
+        page = STORED.replace(b"Length: 0\r\n\r\n", b"Length: 3\r\nStream-Up-To-Date: true\r\n\r\n[1]")
+        client = self.client(self.relay(lambda one: connections.put(one.connection) or page, KeptAlive).url, patience=0)
+        for _ in range(30):
+            self.assertEqual(client.read("a").values, [1])
+            connections.get(timeout=WAIT).shutdown(socket.SHUT_RDWR)
+
+    def test_any_of_two_connection_headers_ends_the_connection(self) -> None:
+        connections = set()
+        closing = STORED.replace(b"OK\r\n", b"OK\r\nConnection: close\r\nConnection: x\r\n")
+        client = self.client(self.relay(lambda one: connections.add(one.connection) or closing, KeptAlive).url)
+        client.append("a", 1)
+        client.append("a", 2)
+        self.assertEqual(len(connections), 2)
+
+    def test_a_head_with_bare_line_feeds_fails_at_once(self) -> None:
+        client = self.client(self.relay(lambda _: STORED.replace(b"\r", b""), KeptAlive).url, patience=0)
+        self.assertIn("CRLF", str(self.raised(replog.ReplogError, client.read, "a")))
+
     def test_an_early_refusal_of_a_long_body_is_read(self) -> None:
         class Early(Exchange):
             def handle(self) -> None:

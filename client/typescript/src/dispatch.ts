@@ -64,8 +64,10 @@ export function dispatch(dispatcher: Dispatcher, exchange: Exchange): Promise<An
     const forget = signal && onAbort(signal, () => abort("the call has ended"));
     const handler = {
       onRequestStart: (started: Controller) => (abortion ? started.abort(abortion) : void (controller = started)),
-      onResponseStart(_: Controller, code: number, head: Fields) {
+      onResponseStart(_: Controller, code: number, head: Fields, reason?: string) {
         if (code >= 200) timer.refresh?.();
+        // Such a body of HTTP/1 ends with its connection. HTTP/2 has no reason phrase, and frames each body.
+        if (reason && !head["content-length"] && !head["transfer-encoding"]) head.connection = "close";
         [status, fields] = [code, head];
       },
       onResponseData(_: Controller, part: Uint8Array) {

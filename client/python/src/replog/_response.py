@@ -5,6 +5,7 @@ httptools does not load in a subinterpreter, so neither does this package in an 
 
 import io
 import json
+import re
 import zlib
 from functools import partial
 from typing import Any
@@ -13,6 +14,7 @@ import httptools
 
 MAX_BYTES = 64 << 20  # four times the longest page of a stream
 _MAX_HEAD = 100 << 10
+_CLOSES = re.compile(rb"\nconnection:[^\n]*\bclose\b", re.IGNORECASE)  # in any of several such headers
 
 
 class BadResponse(OSError):
@@ -84,6 +86,8 @@ class Response:
         head, end, rest = (self.head + data).partition(b"\r\n\r\n")
         self.head = head + end
         if not end:
+            if b"\n\n" in head:
+                raise BadResponse("the lines of the response do not end with CRLF")
             return b""
         self._seen = _Callbacks()
         self._parser = httptools.HttpResponseParser(self._seen)
@@ -95,7 +99,7 @@ class Response:
         values = b"\n".join(self._seen.headers.values()).decode("latin-1").split("\n")
         self.status_code, self.headers = status, dict(zip(names, map(str.rstrip, values), strict=True))
         self.is_whole = not self._has_body or status in (204, 304)
-        stays_open = head.startswith(b"HTTP/1.1") and "close" not in self.headers.get("connection", "").lower()
+        stays_open = head.startswith(b"HTTP/1.1") and not ("connection" in self.headers and _CLOSES.search(head))
         self.is_reusable = stays_open and (self.is_whole or is_framed(self.headers))
         encoding = self.headers.get("content-encoding", "").lower()
         if encoding not in ("", "identity") and not self.is_whole and self.headers.get("content-length") != "0":

@@ -23,7 +23,6 @@ from ._socket import load_trust
 from ._urls import Url
 
 _IDLE_TIME = 5
-_FRESH = 0.001  # a read takes a connection that has just served without a probe, which would cost a thread the GIL
 _MAX_IDLE = 64
 _KEPT_POOLS = 8
 _MAX_FAILED_BUFFERS = 1000
@@ -158,7 +157,7 @@ class Transport:
 
     async def _exchange(self, url: str, request: Request, headers: dict[str, str], until: float) -> Response:
         process, response = self._process(), None
-        connection = self._take_idle(process, url, request.method in ("GET", "HEAD")) or Connection(
+        connection = self._take_idle(process, url) or Connection(
             self.runtime, self._nodes[url], self._trust, self._proxies[url], process.cookies
         )
         try:
@@ -201,7 +200,7 @@ class Transport:
                         connection.socket.disown()
         return self._processes[pid]
 
-    def _take_idle(self, process: _Process, url: str, is_read: bool) -> Connection | None:
+    def _take_idle(self, process: _Process, url: str) -> Connection | None:
         others, found = [], None
         while not found:
             try:
@@ -214,7 +213,7 @@ class Transport:
                 connection.socket.close()
             elif connection.url != url:
                 others.append(connection)
-            elif (is_read and age < _FRESH) or connection.top.is_silent():
+            elif connection.top.is_silent():
                 found = connection
             else:
                 connection.socket.close()

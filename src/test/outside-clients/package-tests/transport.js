@@ -260,3 +260,8 @@ test("by default too, only silence ends a response", async (t) => {
     assert.match(`${await read}`, isSilent ? /timeout/ : /^12$/);
   }
 });
+
+test("a page of bytes that ends with its connection is not taken, also without Connection: close", async (t) => {
+  const url = await rawServer(t, (socket) => socket.end(`${headOf(BYTES)}hel`));
+  await assert.rejects(connect({ urls: url, patienceMs: 0 }).read("a"));
+});

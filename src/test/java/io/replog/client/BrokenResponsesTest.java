@@ -129,6 +129,7 @@ class BrokenResponsesTest {
   @ValueSource(
       strings = {
         HEAD + "Content-Length: -1\r\n\r\nab",
+        HEAD + "Content-Length: 1\r\n\r\nab",
         HEAD + "Content-Length: two\r\n\r\nab",
         HEAD + "Content-Length: 99999999999999999999\r\n\r\nab",
         HEAD + "Content-Length: 1\r\nContent-Length: 2\r\n\r\nab",
@@ -150,7 +151,26 @@ class BrokenResponsesTest {
   void bytesBeyondTheLengthPassForNoResponse() throws Exception {
     try (var node = answering(SIZED + SIZED.replace("abc", "xyz"));
         var client = new ReplogClient(node.url())) {
-      assertThat(List.of(read(client).text(), read(client).text())).containsOnly(BODY);
+      assertThatThrownBy(() -> read(client)).isInstanceOf(LostAnswerException.class);
+    }
+  }
+
+  @Test
+  void onlyAWholePageOfJsonMayEndWithItsConnection() throws Exception {
+    String json = "Content-Type: application/json\r\n\r\n[1,2";
+    var rest = new AtomicReference<>(json + "]");
+    RawServer.Script ending =
+        connection -> {
+          RawRequest.read(connection.getInputStream());
+          write(connection, HEAD + rest.get());
+        };
+    try (var node = new RawServer(null, ending);
+        var client = new ReplogClient(node.url())) {
+      assertThat(read(client).jsonValues()).containsExactly("1", "2");
+      for (String doubtful : List.of(json, "\r\nbytes")) {
+        rest.set(doubtful);
+        assertThatThrownBy(() -> read(client)).isInstanceOf(LostAnswerException.class);
+      }
     }
   }
 

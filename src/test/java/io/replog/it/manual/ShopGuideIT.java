@@ -215,9 +215,9 @@ class ShopGuideIT {
   @Test
   void thePortToTypeScriptFitsThePackagesTypes() {
     String line =
-        "cd '%s' && node node_modules/typescript-7/bin/tsc --strict --noEmit --skipLibCheck"
-            + " --module nodenext shop.ts";
-    Processes.Finished tsc = processes.shell(Map.of(), line.formatted(PrintedPrograms.LIBRARIES));
+        "cd '%s' && node node_modules/typescript-7/bin/tsc".formatted(PrintedPrograms.LIBRARIES)
+            + " --strict --noEmit --skipLibCheck --module nodenext shop.ts";
+    Processes.Finished tsc = processes.shell(Map.of(), line);
     assertThat(tsc.exitCode()).as("%s", tsc).isZero();
   }
 

@@ -121,6 +121,11 @@ final class Connection {
     wire = tls;
   }
 
+  /** Returns whether the server has sent more than the responses that the client has read. */
+  boolean hasUnaskedBytes() {
+    return buffer.hasBufferedData();
+  }
+
   /** Takes the connection for a request. Returns false if it has ended, or has unasked bytes. */
   boolean resume() {
     isReused = true;

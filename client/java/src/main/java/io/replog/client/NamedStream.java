@@ -4,6 +4,8 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.replog.client.Retries.Kind;
 import io.replog.text.ProducerIds;
+import java.io.EOFException;
+import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.net.URLEncoder;
 import java.time.Duration;
@@ -761,10 +763,25 @@ public final class NamedStream {
       if (page.nextOffset().isEmpty()) {
         throw node.badAnswer(head, "the response has no " + NEXT_OFFSET);
       }
+      if (method.equals("GET") && !head.isFramed()) {
+        requireWhole(node, page);
+      }
     } else if (!method.equals("GET") && head.status() != 204) {
       throw node.badAnswer(head, "a node confirms this request with 204");
     }
     return new Answer(page, head.header("Stream-Cursor"), head.header("Replog-Receipt"));
+  }
+
+  /** Of the pages that end with their connection, only one of JSON shows whether it is whole. */
+  private static void requireWhole(Transport node, StreamPage page) throws LostAnswerException {
+    try {
+      if (!StreamPage.isJson(page.contentType())) {
+        throw new EOFException("the page has no length, so a proxy may have cut it");
+      }
+      var _ = Json.read("{\"values\":" + page.text() + "}");
+    } catch (IOException e) {
+      throw node.lostAnswer(e);
+    }
   }
 
   /** Names the stream in the error that it is closed. */

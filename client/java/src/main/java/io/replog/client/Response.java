@@ -2,6 +2,7 @@ package io.replog.client;
 
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.ProtocolException;
 import java.time.Duration;
 import java.util.Objects;
 import org.apache.hc.core5.http.Header;
@@ -53,6 +54,11 @@ final class Response extends InputStream {
     return length;
   }
 
+  /** Returns false if only the end of its connection ends the body, so that a cut does not show. */
+  boolean isFramed() {
+    return length != UNKNOWN_LENGTH || head.containsHeader("Transfer-Encoding");
+  }
+
   /** Lets a read fail if no byte arrives for this time. The whole body may take any time. */
   Response limitingSilence(Duration limit) {
     if (connection != null) {
@@ -75,6 +81,10 @@ final class Response extends InputStream {
     }
     int count = body.read(bytes, offset, most);
     if (count < 0 || (received += count) == length) {
+      if (connection.hasUnaskedBytes()) {
+        close();
+        throw new ProtocolException("the response is longer than its length");
+      }
       end();
     }
     return count;

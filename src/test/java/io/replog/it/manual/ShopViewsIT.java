@@ -117,8 +117,10 @@ class ShopViewsIT {
   }
 
   private Program start(Path directory, String source) throws IOException {
-    String line = "here=$PWD; cd '%s'; %s exec \"$here/venv/bin/python\" -B \"$here/main.py\"";
-    return programs.start("main.py", source, line.formatted(directory, environment));
+    String line =
+        "here=$PWD; cd '%s'; %s exec \"$here/venv/bin/python\" -B \"$here/main.py\""
+            .formatted(directory, environment);
+    return programs.start("main.py", source, line);
   }
 
   private static void awaitMoreOrders(Program customer) throws IOException {

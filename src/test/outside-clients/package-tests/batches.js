@@ -43,7 +43,7 @@ test("a producer without values leaves a stream with its settings, or the one th
   await direct.producer(name, { create }).close();
   await direct.create(name, create); // fails with other settings
   await Promise.all([direct.producer(name, { create: true }).close(), direct.producer(`${name}/2`, { create: true }).close(), direct.closeStream(`${name}/2`)]);
-  await assert.rejects(connect().producer(`${name}/capped`, { create: { maxAppends: 1.5 } }).close(), { status: 400 });
+  await assert.rejects(connect().producer(`${name}/long`, { create: { ttlMs: 1e15 } }).close(), { status: 400 });
 });
 
 test("batches keep their interval, unless a flush or another write comes", async (t) => {

@@ -56,6 +56,31 @@ class CommitTest {
   }
 
   @Test
+  void aRefusedFinishTellsAFailedConditionFromALostJob() throws ClientException {
+    node.answersTo("/v1/readers/r/job", 204, JSON, "");
+    String refusal = "{\"type\":\"urn:replog:problem:precondition-failed\",\"failed\":[%s]}";
+    leasesAPage().answers(412, PROBLEM, refusal.formatted("{\"index\":0}"));
+    var mismatch = (CommitRefusedException) finishAndIgnoreFailures(STOCK).getFirst();
+    leasesAPage().answers(412, PROBLEM, refusal.formatted("{\"index\":0},{\"index\":1}"));
+    var lost = (CommitRefusedException) finishAndIgnoreFailures(STOCK).getFirst();
+
+    assertThat(List.of(mismatch.isOffsetMismatch(), mismatch.isJobLost())).containsExactly(true, false);
+    assertThat(List.of(lost.isOffsetMismatch(), lost.isJobLost())).containsExactly(false, true);
+  }
+
+  @Test
+  void eachCommitThatMayCreateItsStreamBeginsAnEpoch() throws ClientException {
+    node.answersTo("/v1/writes", 200, JSON, "{\"results\":[{\"status\":200}]}");
+    var creating = NamedStream.AppendOptions.NONE.withCreate(true);
+
+    client.commit(List.of(Write.append("stock", creating, JSON, ONE)));
+    client.commit(List.of(Write.append("stock", creating, JSON, ONE)));
+    client.commit(List.of(STOCK));
+
+    assertThat(commits()).map(write -> write.object("producer").number("seq")).containsExactly(0L, 0L, 1L);
+  }
+
+  @Test
   void threadsThatCommitToOneStreamShareAtMost256Producers() throws Exception {
     var due = new CompletableFuture<Void>();
     node.computes(

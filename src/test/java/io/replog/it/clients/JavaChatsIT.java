@@ -117,6 +117,22 @@ class JavaChatsIT {
   }
 
   @Test
+  void aProducerNoticesADeletionAlthoughItsClientCreatesTheStreamAgain() throws ClientException {
+    NamedStream chat = client.stream("recreated");
+    var creating = NamedStream.AppendOptions.NONE.withCreate(true);
+    chat.appendWith(creating, TEXT, new byte[] {'a'});
+    var producer = chat.producer(TEXT);
+    producer.send(new byte[] {'b'}).join();
+    chat.delete();
+    chat.appendWith(creating, TEXT, new byte[] {'c'});
+
+    var _ = producer.send(new byte[] {'d'});
+
+    assertStatus(410, producer::close);
+    assertThat(chat.pageAt(NamedStream.BEGINNING).text()).isEqualTo("c");
+  }
+
+  @Test
   void aClosedStreamTakesEachKindOfLifetime() throws ClientException {
     NamedStream chat = client.stream("kept");
     chat.create(TEXT, HOUR, false);

@@ -165,8 +165,8 @@ record JavaShop(ReplogClient client) {
     try {
       job.finish(writes);
     } catch (CommitRefusedException e) {
-      // with 412, another event came first, and is the next job. The last write is the position
-      if (e.problem().status() != 412 || e.failures().containsKey(writes.size())) {
+      // after a mismatch, another event came first, and is the next job
+      if (!e.isOffsetMismatch()) {
         throw e;
       }
     }

@@ -72,9 +72,11 @@ final class Commit {
   }
 
   private List<String> run() throws ClientException {
-    return numbered < 0
-        ? call.send(this::attempt).offsets
-        : call.sendNumbered(this::attempt, this::refusalOfProducer, Result::isRepeated).offsets;
+    if (numbered < 0) {
+      return call.send(this::attempt).offsets;
+    }
+    boolean creates = writes.get(numbered).creates();
+    return call.sendNumbered(this::attempt, creates, this::refusalOfProducer, Result::isRepeated).offsets;
   }
 
   private @Nullable Problem refusalOfProducer(ProblemException e) {

@@ -11,6 +11,7 @@ import java.util.TreeMap;
  */
 public final class CommitRefusedException extends ProblemException {
   private final transient SortedMap<Integer, Problem> failures;
+  private boolean isJobLost;
 
   private CommitRefusedException(SortedMap<Integer, Problem> failures) {
     super(
@@ -37,5 +38,25 @@ public final class CommitRefusedException extends ProblemException {
   /** Returns the problem of each failed write, by its index in the commit. */
   public SortedMap<Integer, Problem> failures() {
     return failures;
+  }
+
+  /**
+   * Returns whether {@link Claim#finish} has failed because the job is no longer this worker's:
+   * another worker has finished it, or its stream was deleted.
+   */
+  public boolean isJobLost() {
+    return isJobLost;
+  }
+
+  /**
+   * Returns whether the first failed write has not found its {@code at} or {@code from}. It is
+   * false for a {@linkplain #isJobLost lost job}.
+   */
+  public boolean isOffsetMismatch() {
+    return problem().status() == 412 && !isJobLost;
+  }
+
+  void setJobLost() {
+    isJobLost = true;
   }
 }

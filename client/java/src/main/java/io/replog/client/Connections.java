@@ -13,7 +13,7 @@ import java.nio.channels.ClosedChannelException;
 import java.time.Duration;
 import java.util.Deque;
 import java.util.List;
-import java.util.Locale;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedDeque;
@@ -187,6 +187,6 @@ final class Connections implements AutoCloseable {
   private static String reason(IOException e) {
     return e instanceof UnknownHostException
         ? "no such host"
-        : String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
+        : Objects.requireNonNullElse(e.getMessage(), "the connection has failed");
   }
 }

@@ -62,6 +62,9 @@ final class Finish {
       }
       isSentOrDone = false;
       conflict = hasLostPosition(e, effects.size()) ? (CommitRefusedException) e : null;
+      if (conflict != null) {
+        conflict.setJobLost();
+      }
       throw e;
     } catch (RuntimeException | Error e) {
       isInDoubt = true; // a position would end the job without its writes

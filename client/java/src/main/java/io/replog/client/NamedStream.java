@@ -91,6 +91,11 @@ public final class NamedStream {
     public Settings {
       checkTtl(ttl);
       Objects.requireNonNull(caps, "caps");
+      if ((caps.appends() != null && caps.appends() < 1)
+          || (caps.bytes() != null && caps.bytes() < 1)
+          || (caps.age() != null && !caps.age().isPositive())) {
+        throw new IllegalArgumentException("each cap must be above 0: " + caps);
+      }
     }
 
     public Settings withTtl(@Nullable Duration other) {

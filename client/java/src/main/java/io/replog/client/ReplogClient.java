@@ -366,7 +366,7 @@ public final class ReplogClient implements AutoCloseable {
    *
    * @return for each write, an offset that is safe as its stream's next {@code at}. That is the
    *     stream's end; but if an earlier attempt has stored the commit, a write with {@code at} gets
-   *     that offset again. A position, and a stream that is gone, get {@link NamedStream#BEGINNING}
+   *     that offset again. A position gets its own offset, and a stream that is gone {@link NamedStream#BEGINNING}
    * @throws CommitRefusedException if a write has failed
    */
   public List<String> commit(List<Write> writes) throws ClientException {

@@ -42,6 +42,7 @@ final class StreamAppend {
     Written written =
         call.sendNumbered(
             this::attempt,
+            options.create(),
             e -> e instanceof StreamClosedException ? null : e.problem(),
             Written::isDuplicate);
     String at = options.at();
@@ -60,7 +61,7 @@ final class StreamAppend {
               .append(this::writeMembers, this::sendAlone, one -> stream.written(node, one, true));
     } catch (ProblemException e) {
       // after a lost response, a consumer may have read and deleted the stream
-      if (e.status() != 404 || !options.create() || call.isInDoubt() || hasCreatedApart) {
+      if (e.status() != 404 || !asksToCreate() || call.isInDoubt()) {
         throw e.status() == 404 && conflict != null ? conflict : e;
       }
       createApart();
@@ -71,8 +72,12 @@ final class StreamAppend {
     }
   }
 
+  private boolean asksToCreate() {
+    return options.create() && !hasCreatedApart;
+  }
+
   private Written sendAlone(Transport node) throws ClientException {
-    String create = options.create() ? Json.write(this::writeCreation) : "";
+    String create = asksToCreate() ? Json.write(this::writeCreation) : "";
     String at = requireNonNullElse(options.at(), "");
     return stream.written(
         node, stream.postAs(node, requireNonNull(call.numbers()), contentType, at, create, data));
@@ -86,7 +91,7 @@ final class StreamAppend {
     if (options.at() != null) {
       out.writeStringProperty("at", options.at());
     }
-    if (options.create()) {
+    if (asksToCreate()) {
       writeCreation(out.writeObjectPropertyStart("create"));
       out.writeEndObject();
     }
@@ -100,7 +105,6 @@ final class StreamAppend {
   /** A node of 0.13.0 ignores the header {@code Replog-Create}, and a proxy may remove it. */
   private void createApart() throws ClientException {
     hasCreatedApart = true;
-    call.beginAtZero();
     boolean hasCaps = true;
     try {
       hasCaps = stream.put(contentType, options.settings(), false);

@@ -37,11 +37,11 @@ public final class Wait extends RuntimeException {
    * Defers the job until a time on the master's clock, and sets its attempts to 0. A past time
    * means now.
    *
-   * @throws IllegalArgumentException if the time is after the year 9999
+   * @throws IllegalArgumentException if the time is more than 100 years ahead
    */
   public static Wait until(Instant time) {
-    return new Wait(
-        "deferred until " + time, Times.check(time, "the end of a deferral"), null, false);
+    Times.check(Duration.ofSeconds(time.getEpochSecond() - Instant.now().getEpochSecond()), "a deferral");
+    return new Wait("deferred until " + time, time, null, false);
   }
 
   /**

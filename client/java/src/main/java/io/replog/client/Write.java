@@ -15,12 +15,16 @@ public final class Write {
   private enum Kind {
     APPEND,
     CREATE_OR_CLOSE,
-    CONDITION
+    CONDITION,
+    POSITION
   }
 
   private final String stream;
   private final Kind kind;
+
+  /** Where the stream must end, or the reader's new position. */
   private final @Nullable String at;
+
   private final Consumer<JsonGenerator> members;
 
   /** Writes the members of {@code create}; null unless the write creates its stream. */
@@ -104,8 +108,8 @@ public final class Write {
     NamedStream.checkOffset(from); // the node would take null for a write without a condition
     return new Write(
         stream,
-        Kind.CONDITION,
-        null,
+        Kind.POSITION,
+        to,
         out ->
             out.writeStringProperty("reader", reader)
                 .writeStringProperty("from", from)
@@ -120,7 +124,7 @@ public final class Write {
    * @throws IllegalStateException for a write from {@link #expect} or {@link #position}
    */
   public Write andClose() {
-    if (kind == Kind.CONDITION) {
+    if (kind == Kind.CONDITION || kind == Kind.POSITION) {
       throw new IllegalStateException("a condition or a position closes no stream; add a close");
     }
     return new Write(stream, kind, at, members, creation, true);
@@ -162,7 +166,7 @@ public final class Write {
   /** Writes the members of this write's JSON object, except {@code create}. */
   void writeMembers(JsonGenerator out) {
     members.accept(out.writeStringProperty("stream", stream));
-    if (at != null) {
+    if (at != null && kind != Kind.POSITION) {
       out.writeStringProperty("at", at);
     }
     if (closes) {

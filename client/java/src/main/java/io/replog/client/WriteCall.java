@@ -47,11 +47,14 @@ final class WriteCall {
   /**
    * Repeats a write with the key, or else with one of the client's producers.
    *
+   * @param creates whether the write that has the producer may create its stream. It then begins an
+   *     epoch, because a new stream takes only the number 0
    * @param refusal returns the problem of the write that has the producer, or null
    * @param isDuplicate returns whether a result says that the stream has had the numbers
    */
   <T> T sendNumbered(
       Retries.Attempt<T> attempt,
+      boolean creates,
       Function<ProblemException, @Nullable Problem> refusal,
       Predicate<T> isDuplicate)
       throws ClientException {
@@ -60,6 +63,9 @@ final class WriteCall {
     }
     Numbered own = borrow();
     producer = own;
+    if (creates && own.seq() > 0) {
+      own.beginEpoch();
+    }
     boolean isStored = false;
     try {
       T result =
@@ -92,13 +98,6 @@ final class WriteCall {
       return new Numbers(producer.id(), producer.epoch(), producer.seq());
     }
     return keyId == null ? null : new Numbers(keyId, 0, 0);
-  }
-
-  /** Lets the next attempt fit a stream that is new. */
-  void beginAtZero() {
-    if (producer != null && producer.seq() > 0) {
-      producer.beginEpoch();
-    }
   }
 
   /** Writes the members of {@code create} by which the master recognizes this call. */

@@ -577,4 +577,27 @@ public class CommandsTest {
     assertThat(asking("stream", "follow", "a b", "--reader", "w")).isEqualTo(1);
     assertThat(err.toString()).contains("replog stream reset --reader=w --skip-lost 'a b'");
   }
+
+  @Test
+  void aFeedPrintsEachChangeAndThenTheCursor() {
+    String changes =
+        """
+        {"kind":"append","stream":"o/1","id":"1","start":"a","offset":"b",\
+        "time":"2027-01-10T03:30:46.000Z","messages":[1.50, {}]}
+        {"kind":"append","stream":"o/2","id":"2","start":"c","offset":"d",\
+        "contentType":"text/plain","base64":"aGk="}
+        {"kind":"deleted","stream":"o/3"}\
+        """;
+    String page = changes.replace('\n', ',').replace(", ", ",\n");
+    node.answers(200, JSON, "{\"changes\":[" + page + "],\"cursor\":\"B\",\"upToDate\":true}");
+
+    assertThat(asking("stream", "feed", "o/", "p/", "--after", "A", "--since", "1d")).isZero();
+
+    assertThat(out.toString())
+        .isEqualTo(changes + "\n{\"kind\":\"cursor\",\"cursor\":\"B\",\"upToDate\":true}\n");
+    assertThat(node.requests().getLast().line())
+        .isEqualTo("GET /v1/feed?prefix=o%2F&prefix=p%2F&after=A");
+    assertThat(asking("stream", "feed", "o")).isEqualTo(2);
+    assertThat(err.toString()).contains("must end with a slash");
+  }
 }

@@ -64,7 +64,8 @@ class CommitTest {
     leasesAPage().answers(412, PROBLEM, refusal.formatted("{\"index\":0},{\"index\":1}"));
     var lost = (CommitRefusedException) finishAndIgnoreFailures(STOCK).getFirst();
 
-    assertThat(List.of(mismatch.isOffsetMismatch(), mismatch.isJobLost())).containsExactly(true, false);
+    assertThat(List.of(mismatch.isOffsetMismatch(), mismatch.isJobLost()))
+        .containsExactly(true, false);
     assertThat(List.of(lost.isOffsetMismatch(), lost.isJobLost())).containsExactly(false, true);
   }
 
@@ -77,7 +78,9 @@ class CommitTest {
     client.commit(List.of(Write.append("stock", creating, JSON, ONE)));
     client.commit(List.of(STOCK));
 
-    assertThat(commits()).map(write -> write.object("producer").number("seq")).containsExactly(0L, 0L, 1L);
+    assertThat(commits())
+        .map(write -> write.object("producer").number("seq"))
+        .containsExactly(0L, 0L, 1L);
   }
 
   @Test

@@ -88,8 +88,10 @@ class NamedStreamTest {
     assertThatThrownBy(() -> Lifetime.ofTtl(forever)).hasMessageContaining("100 years");
     assertThatThrownBy(() -> Wait.delay(forever)).hasMessageContaining("100 years");
     assertThatThrownBy(() -> Wait.until(Instant.MAX)).hasMessageContaining("100 years");
-    assertThatThrownBy(() -> Wait.until(Instant.now().plus(Duration.ofDays(101 * 365)))).hasMessageContaining("100 years");
-    assertThatThrownBy(() -> NamedStream.Settings.NONE.withCaps(NamedStream.Caps.NONE.withBytes(0))).hasMessageContaining("above 0");
+    assertThatThrownBy(() -> Wait.until(Instant.now().plus(Duration.ofDays(101 * 365))))
+        .hasMessageContaining("100 years");
+    assertThatThrownBy(() -> NamedStream.Settings.NONE.withCaps(NamedStream.Caps.NONE.withBytes(0)))
+        .hasMessageContaining("above 0");
     assertThatThrownBy(() -> stream.setLifetime(Lifetime.until(Instant.MAX)))
         .hasMessageContaining("year 10000");
     assertThat(node.requests()).isEmpty();

@@ -1,21 +1,16 @@
 package io.replog.cli.client;
 
 import io.replog.cli.terminal.ReplogCommand;
+import io.replog.cli.terminal.SinceOption;
 import io.replog.client.LogReader;
 import io.replog.client.ReplogClient;
-import io.replog.config.SettingType;
-import io.replog.config.Spelling;
 import io.replog.core.Show;
-import java.time.Duration;
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options of {@code read} and {@code tail} that say where they begin, and what they skip. */
 final class StartOptions {
-  private static final SettingType<Duration> AGE =
-      SettingType.duration(Duration.ZERO, Duration.ofDays(36_500));
-
   @Option(
       names = "--from",
       paramLabel = "N",
@@ -25,10 +20,7 @@ final class StartOptions {
   @Option(
       names = "--since",
       paramLabel = "TIME",
-      description =
-          "Begin with the first message of this time or later: an age such as 10m, 2h or 7d, "
-              + Spelling.TIME
-              + ". An age counts back from this machine's clock.")
+      description = "Begin with the first message of this time or later: " + SinceOption.SPELLING)
   private @Nullable String since;
 
   @Option(names = "--last", paramLabel = "N", description = "Begin with the last N messages.")
@@ -84,13 +76,6 @@ final class StartOptions {
     if (from != null) {
       throw command.usageError("give either --from or --since, not both");
     }
-    boolean isNumber = Spelling.number(text).isPresent();
-    return Spelling.time(text)
-        .filter(_ -> !text.matches("[1-9]\\d{0,6}")) // an age that lacks its unit
-        .or(() -> AGE.read(text).filter(_ -> !isNumber).map(Instant.now()::minus))
-        .orElseThrow(
-            () ->
-                command.usageError(
-                    "--since is '" + text + "'; it must be an age such as 10m, " + Spelling.TIME));
+    return SinceOption.parse(text, command);
   }
 }

@@ -99,7 +99,7 @@ abstract class ReadCommand extends OneStreamCommand {
     return (oneLine(json) + '\n').getBytes(UTF_8);
   }
 
-  private static String oneLine(String json) {
+  static String oneLine(String json) {
     return json.replace('\r', ' ').replace('\n', ' ');
   }
 

@@ -25,6 +25,7 @@ import picocli.CommandLine.Option;
       AppendCommand.class,
       ReadCommand.Once.class,
       ReadCommand.Follow.class,
+      FeedCommand.class,
       WorkCommand.class,
       ResetCommand.class,
       LifetimeCommand.class,
@@ -53,8 +54,8 @@ public final class StreamCommand extends ReplogCommand {
   @Override
   public Integer call() {
     throw usageError(
-        "say what to do: create, list, append, read, follow, work, reset, lifetime, cut, close"
-            + " or delete");
+        "say what to do: create, list, append, read, follow, feed, work, reset, lifetime, cut,"
+            + " close or delete");
   }
 
   @Command(

@@ -4,9 +4,13 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.replog.client.Claim;
 import io.replog.client.ClientException;
 import io.replog.client.Credentials;
 import io.replog.client.Failover;
+import io.replog.client.FeedChange;
+import io.replog.client.FeedOptions;
+import io.replog.client.FeedPage;
 import io.replog.client.HistoryPage;
 import io.replog.client.Lifetime;
 import io.replog.client.Limits;
@@ -19,6 +23,7 @@ import io.replog.client.StreamChange;
 import io.replog.client.StreamHistory;
 import io.replog.client.StreamInfo;
 import io.replog.client.StreamPage;
+import io.replog.client.Write;
 import io.replog.it.harness.Processes;
 import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
@@ -110,14 +115,15 @@ class JavaChatsIT {
     String at = page.appends().get(1).nextOffset();
     chat.fork("edited", at, null);
     NamedStream fork = chat.fork("edited", at, null);
-    assertThat(fork.info()).isEqualTo(new StreamInfo(TEXT, at, false, Lifetime.ofTtl(HOUR), caps));
+    assertThat(fork.info())
+        .isEqualTo(new StreamInfo(TEXT, at, false, Lifetime.ofTtl(HOUR), caps, idOf("edited")));
     assertThat(chat.fork("whole").info().endOffset()).isEqualTo(page.nextOffset());
     assertStatus(409, () -> chat.fork("whole", at, null));
     assertStatus(404, () -> client.stream("absent").info());
   }
 
   @Test
-  void aProducerNoticesADeletionAlthoughItsClientCreatesTheStreamAgain() throws ClientException {
+  void aProducerNoticesADeletionAlthoughItsClientCreatesTheStreamAgain() throws Exception {
     NamedStream chat = client.stream("recreated");
     var creating = NamedStream.AppendOptions.NONE.withCreate(true);
     chat.appendWith(creating, TEXT, new byte[] {'a'});
@@ -133,6 +139,55 @@ class JavaChatsIT {
   }
 
   @Test
+  void aFeedHasTheOrderTheIdsAndTheTimesOfOtherReads() throws ClientException {
+    var creating = NamedStream.AppendOptions.NONE.withCreate(true);
+    NamedStream text = client.stream("fed/é");
+    client.commit(
+        List.of(
+            Write.append("fed/é", creating, TEXT, new byte[] {'a'}),
+            Write.append("unfed", creating, TEXT, new byte[] {'b'}),
+            Write.append("fed/json", creating, "application/json", "[1.50,{}]".getBytes(UTF_8))));
+    List<FeedPage> pages = new ArrayList<>();
+    FeedOptions once = FeedOptions.DEFAULT.withFollow(false);
+
+    client.feed("fed/", once, pages::add);
+
+    var appends =
+        pages.stream()
+            .flatMap(page -> page.changes().stream())
+            .map(FeedChange.Appended.class::cast)
+            .toList();
+    assertThat(appends)
+        .map(one -> one.stream() + one.text())
+        .containsExactly("fed/éa", "fed/json[1.50,{}]");
+    Instant time = appends.getFirst().time();
+    assertThat(appends.getFirst().id()).isEqualTo(idOf("fed/é")).isEqualTo(text.info().id());
+    assertThat(text.history().last(1).appends().getFirst().time()).isNotNull().isEqualTo(time);
+    client.work(
+        "r",
+        "fed/é",
+        Claim.Options.DEFAULT,
+        claim -> {
+          assertThat(claim.page().time()).isEqualTo(time);
+          return Claim.Result.DONE_AND_STOP;
+        });
+    List<String> recent = new ArrayList<>();
+    text.readSince(time, page -> recent.add(page.text()));
+    text.readSince(time.plus(HOUR), page -> recent.add(page.text()));
+    assertThat(recent).containsExactly("a");
+
+    text.delete();
+    client.feed("fed/", once.withAfter(pages.getLast().cursor()).withSince(time), pages::add);
+    assertThat(pages.getLast().changes()).containsExactly(new FeedChange.Deleted("fed/é"));
+  }
+
+  private static String idOf(String stream) throws ClientException {
+    String id = client.findStream(stream, _ -> true).stream().id();
+    assertThat(id).matches("[0-9a-f]{8}");
+    return id;
+  }
+
+  @Test
   void aClosedStreamTakesEachKindOfLifetime() throws ClientException {
     NamedStream chat = client.stream("kept");
     chat.create(TEXT, HOUR, false);
@@ -144,7 +199,8 @@ class JavaChatsIT {
             Lifetime.ofTtl(HOUR.plusMillis(1)),
             Lifetime.UNLIMITED)) {
       chat.setLifetimeAt(end, lifetime);
-      assertThat(chat.info()).isEqualTo(new StreamInfo(TEXT, end, true, lifetime, Caps.NONE));
+      assertThat(chat.info())
+          .isEqualTo(new StreamInfo(TEXT, end, true, lifetime, Caps.NONE, idOf("kept")));
     }
     assertStatus(412, () -> chat.setLifetimeAt(NamedStream.BEGINNING, Lifetime.ofTtl(HOUR)));
     assertStatus(404, () -> client.stream("absent").setLifetime(Lifetime.UNLIMITED));

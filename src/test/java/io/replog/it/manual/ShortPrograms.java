@@ -129,6 +129,17 @@ final class ShortPrograms {
               "put chat/42\nthe list is whole"),
           new Case(
               "use/java.md",
+              "Read a feed",
+              "java",
+              """
+              append("orders/7", 1);
+              append("orders/8", 2);
+              String storedCursor = null;
+              PROGRAM
+              """,
+              "(\\S+ is gone\n)*orders/7 \\[1]\norders/8 \\[2]"),
+          new Case(
+              "use/java.md",
               "Workers in Java",
               "java",
               "append(\"orders/7\", 1);\nPROGRAM",

@@ -22,8 +22,8 @@ public record Claim(String stream, String from, StreamPage page, long attempt, l
    *     lost and the job is then done, these are each write's {@code at}, or else {@link
    *     NamedStream#BEGINNING}: the commit may also be another worker's
    * @throws IllegalStateException if the job is finished already
-   * @throws CommitRefusedException also if the {@linkplain CommitRefusedException#isJobLost job is lost}. Let that one pass,
-   *     and the worker reports it to {@link Handler#onConflict}
+   * @throws CommitRefusedException also if the {@linkplain CommitRefusedException#isJobLost job is
+   *     lost}. Let that one pass, and the worker reports it to {@link Handler#onConflict}
    */
   public List<String> finish(List<Write> writes) throws ClientException {
     return Finish.commit(this, writes);

@@ -76,7 +76,8 @@ final class Commit {
       return call.send(this::attempt).offsets;
     }
     boolean creates = writes.get(numbered).creates();
-    return call.sendNumbered(this::attempt, creates, this::refusalOfProducer, Result::isRepeated).offsets;
+    return call.sendNumbered(this::attempt, creates, this::refusalOfProducer, Result::isRepeated)
+        .offsets;
   }
 
   private @Nullable Problem refusalOfProducer(ProblemException e) {

@@ -68,7 +68,8 @@ public record HistoryPage(
           type,
           offset,
           isLast && page.upToDate(),
-          isLast && page.closed());
+          isLast && page.closed(),
+          Times.ofAppend(append));
     } catch (IllegalArgumentException e) {
       throw node.badAnswer(head, "the data of an append is not base64");
     }

@@ -65,7 +65,8 @@ record JsonPage(String name, String from, int status, Json head, @Nullable Strea
                 : "application/json",
             next,
             Boolean.TRUE.equals(json.bool("upToDate")),
-            Boolean.TRUE.equals(json.bool("closed")));
+            Boolean.TRUE.equals(json.bool("closed")),
+            Times.ofAppend(json));
     return new JsonPage(name, from, 200, json, page);
   }
 }

@@ -11,6 +11,7 @@ import org.jspecify.annotations.Nullable;
  * A stream in a listing.
  *
  * @param offset where the stream ends
+ * @param id tells the stream from earlier ones of its name; null in a list from a node of 0.13.0
  */
 public record ListedStream(
     String name,
@@ -19,7 +20,20 @@ public record ListedStream(
     long bytes,
     String offset,
     boolean closed,
-    List<Reader> readers) {
+    List<Reader> readers,
+    @Nullable String id) {
+
+  /** Creates an item without an id. */
+  public ListedStream(
+      String name,
+      String contentType,
+      long appends,
+      long bytes,
+      String offset,
+      boolean closed,
+      List<Reader> readers) {
+    this(name, contentType, appends, bytes, offset, closed, readers, null);
+  }
 
   /**
    * The stored position of a reader.
@@ -65,6 +79,27 @@ public record ListedStream(
     }
   }
 
+  /**
+   * Pages through the streams under a prefix, up to the first one that is wanted.
+   *
+   * @param limit a further parameter of the query, or empty
+   */
+  static @Nullable WithLosses find(Retries retries, String prefix, String limit, Search search)
+      throws ClientException {
+    String path = "/v1/streams?prefix=" + NamedStream.encode(prefix) + limit;
+    for (String rest = ""; rest != null; ) {
+      String target = path + rest;
+      Page page = retries.send(Retries.Kind.READ, node -> node.get(target, Page::of));
+      for (WithLosses stream : page.streams()) {
+        if (search.isWanted(stream)) {
+          return stream;
+        }
+      }
+      rest = page.next() == null ? null : "&after=" + NamedStream.encode(page.next());
+    }
+    return null;
+  }
+
   static ListedStream of(Json stream) {
     return new ListedStream(
         text(stream, "name"),
@@ -75,7 +110,8 @@ public record ListedStream(
         Boolean.TRUE.equals(stream.bool("closed")),
         stream.objects("readers").stream()
             .map(one -> new Reader(text(one, "name"), text(one, "offset"), number(one, "lag")))
-            .toList());
+            .toList(),
+        stream.text("id"));
   }
 
   private static String text(Json object, String member) {

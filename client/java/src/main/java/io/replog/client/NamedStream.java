@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.net.SocketTimeoutException;
 import java.net.URLEncoder;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -420,6 +421,14 @@ public final class NamedStream {
   /** Like {@link #read}, from the last appends on. The batch of a producer is one append. */
   public String readLast(long appends, Consumer<StreamPage> each) throws ClientException {
     return pages("last=" + appends, false, page -> pass(page, each));
+  }
+
+  /**
+   * Like {@link #read}, from the first append of a time or later. It may pass older appends too: a
+   * node of 0.13.0 passes all.
+   */
+  public String readSince(Instant time, Consumer<StreamPage> each) throws ClientException {
+    return pages(Times.sinceParameter(time), false, page -> pass(page, each));
   }
 
   /**

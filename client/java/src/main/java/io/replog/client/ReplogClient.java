@@ -366,7 +366,8 @@ public final class ReplogClient implements AutoCloseable {
    *
    * @return for each write, an offset that is safe as its stream's next {@code at}. That is the
    *     stream's end; but if an earlier attempt has stored the commit, a write with {@code at} gets
-   *     that offset again. A position gets its own offset, and a stream that is gone {@link NamedStream#BEGINNING}
+   *     that offset again. A position gets its own offset, and a stream that is gone {@link
+   *     NamedStream#BEGINNING}
    * @throws CommitRefusedException if a write has failed
    */
   public List<String> commit(List<Write> writes) throws ClientException {
@@ -391,7 +392,8 @@ public final class ReplogClient implements AutoCloseable {
   /** Like {@link #streams}, and tells what retention has taken from each. */
   public void streamsWithLosses(String prefix, Consumer<ListedStream.WithLosses> each)
       throws ClientException {
-    findStream(
+    ListedStream.find(
+        retries,
         prefix,
         "",
         stream -> {
@@ -403,22 +405,7 @@ public final class ReplogClient implements AutoCloseable {
   /** Like {@link #streamsWithLosses}, up to the first stream that is wanted; null if none is. */
   public ListedStream.@Nullable WithLosses findStream(String prefix, ListedStream.Search search)
       throws ClientException {
-    return findStream(prefix, "&limit=1000", search);
-  }
-
-  private ListedStream.@Nullable WithLosses findStream(
-      String prefix, String limit, ListedStream.Search search) throws ClientException {
-    String path = "/v1/streams?prefix=" + NamedStream.encode(prefix) + limit;
-    for (String rest = ""; rest != null; ) {
-      ListedStream.Page page = get(path + rest, ListedStream.Page::of);
-      for (ListedStream.WithLosses stream : page.streams()) {
-        if (search.isWanted(stream)) {
-          return stream;
-        }
-      }
-      rest = page.next() == null ? null : "&after=" + NamedStream.encode(page.next());
-    }
-    return null;
+    return ListedStream.find(retries, prefix, "&limit=1000", search);
   }
 
   /**
@@ -443,6 +430,29 @@ public final class ReplogClient implements AutoCloseable {
       String prefix, Failover failover, OutageListener outages, Predicate<StreamChange> listener)
       throws ClientException {
     new StreamWatch(patient(failover).waiting(outages), prefix, listener).run();
+  }
+
+  /**
+   * Passes the appends and deletions of the streams under some prefixes to a listener, in the log's
+   * order, until it returns false. The listener gets each page with changes, the first page that is
+   * up to date, and an empty page whose cursor has moved. Once a node has answered, the call waits
+   * out any outage. An interrupt or {@link #close} ends it with an exception.
+   *
+   * @param prefixes 1 to 16. Each ends with a slash, or is empty for all streams
+   * @throws ProblemException with status 410 if the feed cannot go on at its cursor. If appends are
+   *     lost for good, the fact {@code skipCursor} lies behind them. With status 501 if the nodes
+   *     are older than 0.14.0
+   */
+  public void feed(List<String> prefixes, FeedOptions options, Predicate<FeedPage> listener)
+      throws ClientException {
+    new Feed(patient(options.failover()).waiting(options.outages()), prefixes, options)
+        .run(listener);
+  }
+
+  /** Like {@link #feed(List, FeedOptions, Predicate)}, for one prefix. */
+  public void feed(String prefix, FeedOptions options, Predicate<FeedPage> listener)
+      throws ClientException {
+    feed(List.of(prefix), options, listener);
   }
 
   /**

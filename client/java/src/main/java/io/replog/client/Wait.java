@@ -40,7 +40,8 @@ public final class Wait extends RuntimeException {
    * @throws IllegalArgumentException if the time is more than 100 years ahead
    */
   public static Wait until(Instant time) {
-    Times.check(Duration.ofSeconds(time.getEpochSecond() - Instant.now().getEpochSecond()), "a deferral");
+    Times.check(
+        Duration.ofSeconds(time.getEpochSecond() - Instant.now().getEpochSecond()), "a deferral");
     return new Wait("deferred until " + time, time, null, false);
   }
 

@@ -209,7 +209,7 @@ class Transport:
                 break
             # Windows ties a socket to the first event loop that uses it
             is_foreign = sys.platform == "win32" and connection.loop is not self.runtime.loop()
-            if is_foreign or (age := time.monotonic() - connection.idle_since) > _IDLE_TIME:
+            if is_foreign or time.monotonic() - connection.idle_since > _IDLE_TIME:
                 connection.socket.close()
             elif connection.url != url:
                 others.append(connection)

@@ -129,10 +129,19 @@ class Blocking(Test):
             self.assertIn("0.14.0", str(self.raised(replog.ReplogError, list, feed)))
         self.assertEqual(len(old.requests), 2)
 
-    def test_a_value_that_python_cannot_decode_names_its_stream(self) -> None:
-        body = b'{"changes":[{"kind":"append","stream":"a/1","messages":[%b]}],"cursor":"B"}' % (b"1" * 5000)
-        feed = self.client(self.script(page("A"), Reply(200, {}, body)).url).feed("a/", on_error=self.fail)
-        self.assertEqual(self.raised(replog.DecodeError, list, feed).stream, "a/1")
+    def test_a_value_that_python_cannot_decode_spoils_only_its_change(self) -> None:
+        bad, good = f"{self.name}/1", f"{self.name}/2"
+        self.node.append(bad, b"1" * 5000, content_type="application/json", create=True)
+        self.node.append(good, 7, create=True)
+        first, second = self.changes(f"{self.name}/")
+        self.assertEqual(self.raised(replog.DecodeError, getattr, first, "values").stream, bad)
+        self.assertEqual(second.values, [7])
+
+    def test_a_second_loop_does_not_skip_a_page_that_the_first_has_left(self) -> None:
+        self.node.append(f"{self.name}/1", 1, create=True)
+        feed = self.client().feed(f"{self.name}/", follow=False)
+        next(page for page in feed if page.changes)
+        self.assertIn("inside a page", str(self.raised(RuntimeError, list, feed)))
 
     def test_bad_arguments_are_refused(self) -> None:
         client = self.client(self.relay(Exchange.forward).url)

@@ -68,13 +68,14 @@ const WAIT_MS = 20_000;
 const LIST_LIMIT = 1000;
 const NEEDS_UPGRADE = "the feed needs replog 0.14.0 or later on every node";
 
-/** Yields pages of changes. A new loop over it goes on where the last one has ended. */
+/** Yields pages of changes. A new loop over it goes on where the last one has ended, unless that was inside a page. */
 export class Feed<T = unknown> implements AsyncIterable<FeedPage<T>> {
   readonly #cluster: Cluster;
   readonly #prefixes: string[];
   readonly #options: FeedOptions;
   readonly #since: string | undefined;
   #cursor: string | undefined;
+  #isInsidePage = false;
 
   constructor(cluster: Cluster, prefixes: string | Iterable<string>, options: FeedOptions) {
     const { after, since, known, follow = true } = options;
@@ -94,6 +95,8 @@ export class Feed<T = unknown> implements AsyncIterable<FeedPage<T>> {
   }
 
   async *#pages(left: AbortSignal): AsyncGenerator<FeedPage<T>, void> {
+    // the program may or may not have applied that page
+    if (this.#isInsidePage) throw new TypeError("the last loop has ended inside a page; call feed again, with your cursor as after");
     const end = new AbortController();
     const forgets = [left, this.#options.signal].map((signal) => onAbort(signal, () => end.abort()));
     const call: Call = { patienceMs: Infinity, onMishap: this.#options.onError, signal: end.signal };
@@ -108,7 +111,9 @@ export class Feed<T = unknown> implements AsyncIterable<FeedPage<T>> {
         wasUpToDate ||= page.upToDate;
         ahead = mayReadAhead && !page.upToDate ? this.#ask(wasUpToDate, call) : undefined;
         ahead?.catch(() => {}); // the next round handles the failure, after the caller has applied this page
+        this.#isInsidePage = page.changes.length > 0;
         if (isNews) yield page;
+        this.#isInsidePage = false;
         if (page.upToDate && !this.#options.follow) return;
       }
     } catch (error) {

@@ -9,7 +9,7 @@ from typing import Any, ClassVar, Literal
 from ._cluster import Cluster, until
 from ._errors import DecodeError, GoneError, NotFoundError, ReplogError, named
 from ._info import listed
-from ._json import UNDECODABLE, decode, decode_pages
+from ._json import UNDECODABLE, decode_pages
 from ._pages import BEGINNING
 from ._request import Request
 from ._response import Response
@@ -33,7 +33,7 @@ class FeedAppend:
     offset: str
     """The offset after this append."""
     values: list[Any]
-    """Its messages, in a JSON stream."""
+    """Its messages, in a JSON stream. Raises DecodeError if Python cannot decode one of them."""
     data: bytes
     """Its bytes, in any other stream."""
     _time: str | None = None
@@ -42,6 +42,21 @@ class FeedAppend:
     def time(self) -> datetime | None:
         """When the master stored it. None if that was version 0.13.0."""
         return time_of(self._time)
+
+
+class _UndecodableAppend(FeedAppend):
+    """Raises DecodeError only for its `values`, so that a consumer can pass over one bad append."""
+
+    def __init__(self, wire: dict[str, Any]) -> None:
+        self.stream, self.id, self.start, self.offset = wire["stream"], wire["id"], wire["start"], wire["offset"]
+        self.data, self._time, self._cause = b"", wire.get("time"), wire[UNDECODABLE]
+
+    @property
+    def values(self) -> list[Any]:  # type: ignore[override]
+        raise named(DecodeError, self._cause, self.stream)
+
+    def __repr__(self) -> str:
+        return f"<undecodable append of {self.stream!r}>"
 
 
 @dataclass(slots=True)
@@ -88,15 +103,20 @@ class _Feed:
         self._cursor, self._since = None if after == BEGINNING else after, since_of(since)
         self._cluster, self._known, self._follow = cluster, known, follow
         self._on_error, self._deadline = on_error, deadline
+        self._is_inside_page = False
 
     async def _pages(self) -> AsyncIterator[FeedPage]:
         self._cluster.require_open()
+        if self._is_inside_page:  # the program may or may not have applied that page
+            raise RuntimeError("the last loop has ended inside a page; call feed again, with your cursor as after")
         end, has_caught_up = until(self._deadline), False
         while page := await self._next(_WAIT_MS if has_caught_up else 0, end):
             is_news = page.changes or page.cursor != self._cursor or (page.up_to_date and not has_caught_up)
             self._cursor, has_caught_up = page.cursor, has_caught_up or page.up_to_date
             if is_news:
+                self._is_inside_page = bool(page.changes)
                 yield page
+                self._is_inside_page = False
             if has_caught_up and not self._follow:
                 return
 
@@ -106,16 +126,13 @@ class _Feed:
         request = Request("GET", "/v1/feed", {"prefix": self._prefixes, **start, "wait": wait_ms}, until=end)
         request.tries_after_404 = self._cluster.node_count - 1
         try:
-            page = await self._cluster.persist(request, _page, self._on_error)
+            return await self._cluster.persist(request, _page, self._on_error)
         except NotFoundError as error:
             raise ReplogError(_OLD_NODE, error.problem) from None
         except GoneError as error:
             if not self._known or "resumeCursor" not in error.problem:
                 raise
             return await self._missed_deletions(self._known, error.problem["resumeCursor"], end)
-        if isinstance(page, ReplogError):
-            raise page
-        return page
 
     async def _missed_deletions(self, known: Known, cursor: str, end: float) -> FeedPage | None:
         """The lists must be newer than the cursor, which skips the deletions before it."""
@@ -139,7 +156,7 @@ class _Feed:
 
 
 class Feed(_Feed):
-    """Yields pages. A new loop over it goes on where the last one has ended."""
+    """Yields pages. A new loop over it goes on where the last one has ended, unless that was inside a page."""
 
     def __iter__(self) -> Iterator[FeedPage]:
         return iterate(self._pages())
@@ -152,14 +169,12 @@ class AsyncFeed(_Feed):
         return self._pages()
 
 
-def _page(response: Response) -> FeedPage | ReplogError:
-    """Returns a DecodeError, because a raised one would count as a proxy's failure, which passes."""
-    wire, cause = decode(response.content)
-    if cause:
-        spoiled = (one for one in decode_pages(response.content, depth=3)["changes"] if one.get(UNDECODABLE))
-        return named(DecodeError, cause, next((one["stream"] for one in spoiled), None))
+def _page(response: Response) -> FeedPage:
+    wire = decode_pages(response.content, depth=3)
     changes = [
-        FeedAppend(
+        _UndecodableAppend(one)
+        if one.get(UNDECODABLE)
+        else FeedAppend(
             one["stream"],
             one["id"],
             one["start"],

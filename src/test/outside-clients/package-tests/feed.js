@@ -140,3 +140,11 @@ test("wrong arguments of a feed are refused at once", () => {
     assert.throws(() => direct.feed("a/", options), new RegExp(`TypeError: ${Object.keys(options)[0]} must`));
   }
 });
+
+test("a second loop does not skip a page that the first has left", async () => {
+  const prefix = await newPrefix();
+  await direct.append(`${prefix}1`, 1, { create: true });
+  const feed = direct.feed(prefix, { follow: false });
+  for await (const { changes } of feed) if (changes.length > 0) break;
+  await assert.rejects(Array.fromAsync(feed), /inside a page/);
+});

@@ -32,6 +32,8 @@ class MonitoringTest {
   /** The labels of Prometheus, of Kubernetes and of the JVM. */
   private static final Set<String> OTHER_LABELS =
       Set.of(
+          "job",
+          "instance",
           "le",
           "instance",
           "namespace",

@@ -579,6 +579,17 @@ public class CommandsTest {
   }
 
   @Test
+  void aFeedSinceATimeGoesOnWhereCompactionHasRemovedDeletions() {
+    String gone = "{\"type\":\"urn:replog:problem:gone\",\"status\":410,\"resumeCursor\":\"R\"}";
+    node.answers(410, "application/problem+json", gone);
+    node.answers(200, JSON, "{\"changes\":[],\"cursor\":\"B\",\"upToDate\":true}");
+
+    assertThat(asking("stream", "feed", "o/", "--since", "1d")).isZero();
+
+    assertThat(node.requests().getLast().line()).isEqualTo("GET /v1/feed?prefix=o%2F&after=R");
+  }
+
+  @Test
   void aFeedPrintsEachChangeAndThenTheCursor() {
     String changes =
         """

@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AutoClose;
@@ -101,6 +102,14 @@ class FeedTest {
             "GET /v1/streams?prefix=o%2F&limit=1000",
             "GET /v1/streams?prefix=o%2F&limit=1000&after=n",
             "GET /v1/feed?prefix=o%2F&prefix=p%2F&after=R");
+  }
+
+  @Test
+  void aKnownStreamWithoutAnIdIsNoDeletion() {
+    problem(410, "gone", ",\"resumeCursor\":\"R\"");
+
+    assertThatThrownBy(() -> feed(ONCE.withKnown(() -> Collections.singletonMap("o/c", null))))
+        .hasMessageContaining("the id of each stream");
   }
 
   @Test

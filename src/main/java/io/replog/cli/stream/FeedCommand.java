@@ -12,6 +12,7 @@ import io.replog.client.ClientException;
 import io.replog.client.FeedChange;
 import io.replog.client.FeedOptions;
 import io.replog.client.FeedPage;
+import io.replog.client.NamedStream;
 import io.replog.client.ReplogClient;
 import io.replog.client.StreamPage;
 import io.replog.json.JsonValues;
@@ -19,8 +20,10 @@ import java.time.Instant;
 import java.time.format.DateTimeFormatter;
 import java.time.format.DateTimeFormatterBuilder;
 import java.util.Base64;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
@@ -42,7 +45,9 @@ import tools.jackson.core.JsonGenerator;
       "",
       "A line of the kind 'cursor' ends each page, and never lies inside a commit. To continue"
           + " there, give its 'cursor' as --after, with the same prefixes. That fails with 410 if"
-          + " compaction has removed a deletion after it; then begin again without --after."
+          + " compaction has removed a deletion after it; then begin again without --after. A run"
+          + " without a cursor has a 'deleted' for each deleted stream that it has printed, and may"
+          + " omit others."
     })
 final class FeedCommand extends ReplogCommand {
   private static final DateTimeFormatter TIME =
@@ -73,6 +78,9 @@ final class FeedCommand extends ReplogCommand {
 
   @Mixin private final ConnectionOptions node = new ConnectionOptions();
 
+  /** The id of each stream that this run has printed, and that exists as far as it knows. */
+  private final Map<String, String> printed = new HashMap<>();
+
   @Override
   public Integer call() throws ClientException {
     if (prefixes.stream().anyMatch(prefix -> !prefix.isEmpty() && !prefix.endsWith("/"))) {
@@ -82,9 +90,16 @@ final class FeedCommand extends ReplogCommand {
       throw usageError("--after is empty; leave it out to read from the beginning");
     }
     Instant time = since == null ? null : SinceOption.parse(since, this);
+    // after a cursor, an earlier run has printed streams that this one does not know
+    boolean knowsAll = after == null || after.equals(NamedStream.NOW);
     var options =
         new FeedOptions(
-            after, time, null, follows, node.failover(), new OutageReport(escapingErr()));
+            after,
+            time,
+            knowsAll ? () -> printed : null,
+            follows,
+            node.failover(),
+            new OutageReport(escapingErr()));
     try (ReplogClient client = node.client()) {
       client.feed(prefixes.isEmpty() ? List.of("") : prefixes, options, this::print);
     }
@@ -95,9 +110,14 @@ final class FeedCommand extends ReplogCommand {
   private boolean print(FeedPage page) {
     for (FeedChange change : page.changes()) {
       switch (change) {
-        case FeedChange.Appended append -> printLine("append", json -> write(append, json));
-        case FeedChange.Deleted(String stream) ->
-            printLine("deleted", json -> json.writeStringProperty("stream", stream));
+        case FeedChange.Appended append -> {
+          printed.put(append.stream(), append.id());
+          printLine("append", json -> write(append, json));
+        }
+        case FeedChange.Deleted(String stream) -> {
+          printed.remove(stream);
+          printLine("deleted", json -> json.writeStringProperty("stream", stream));
+        }
       }
     }
     printLine(

@@ -197,8 +197,9 @@ final class FeedRead {
           new Problem(
                   Kind.GONE,
                   "the log no longer has all deletions after this position; delete each stream of"
-                      + " the consumer that GET /v1/streams now lacks or lists with another id,"
-                      + " and then continue after resumeCursor")
+                      + " the consumer that GET /v1/streams now lacks or lists with another id, and"
+                      + " then continue after resumeCursor. In a library, give feed the option"
+                      + " known, which returns no streams if you keep none")
               .with("resumeCursor", text(resume))
               .response();
       case FeedPage.EntriesLost(FeedCursor behind) ->

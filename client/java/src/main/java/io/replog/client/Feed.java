@@ -113,6 +113,9 @@ final class Feed {
   /** Returns a deletion for each stream under the prefixes that is gone, or has another id now. */
   private List<FeedChange> deletionsAmong(Map<String, String> known) throws ClientException {
     Map<String, String> unlisted = new TreeMap<>(known);
+    if (unlisted.containsValue(null)) { // such a stream would count as deleted
+      throw new IllegalArgumentException("known must return the id of each stream");
+    }
     unlisted.keySet().removeIf(name -> prefixes.stream().noneMatch(name::startsWith));
     for (String prefix : prefixes) {
       if (unlisted.keySet().stream().anyMatch(name -> name.startsWith(prefix))) {

@@ -33,7 +33,6 @@ class MonitoringTest {
   private static final Set<String> OTHER_LABELS =
       Set.of(
           "job",
-          "instance",
           "le",
           "instance",
           "namespace",

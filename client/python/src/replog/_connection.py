@@ -32,6 +32,10 @@ class NoResponse(Exception):
         self.is_untrusted = is_untrusted  # the client has rejected the server's certificate
 
 
+class Ended(NoResponse):
+    """The connection has ended before the first byte of a response."""
+
+
 class Cookies:
     """The cookies of a load balancer."""
 
@@ -86,7 +90,8 @@ class Connection:
         except OSError as error:
             if request.max_bytes and isinstance(error, TooLong):
                 raise
-            raise NoResponse(describe(error), was_sent, isinstance(error, ssl.SSLCertVerificationError)) from error
+            kind = NoResponse if response.head or isinstance(error, TimeoutError) else Ended
+            raise kind(describe(error), was_sent, isinstance(error, ssl.SSLCertVerificationError)) from error
         if "set-cookie" in response.headers:
             self._cookies.note(self.url + request.path, response.head)
         return response

@@ -1,5 +1,6 @@
 """Sends one request to one node, and owns all that a process must not share with its forks."""
 
+import math
 import os
 import ssl
 import sys
@@ -11,7 +12,7 @@ from contextlib import contextmanager, suppress
 from typing import Any, Protocol
 from weakref import WeakSet, WeakValueDictionary
 
-from ._connection import Connection, Cookies, EventStream, NoResponse, has_events
+from ._connection import Connection, Cookies, Ended, EventStream, NoResponse, has_events
 from ._gates import Gates
 from ._producers import Producers
 from ._proxies import proxy_for
@@ -23,6 +24,7 @@ from ._socket import load_trust
 from ._urls import Url
 
 _IDLE_TIME = 5
+_FRESH = 0.001  # a read takes a connection that has just served without a probe, which would cost a thread the GIL
 _MAX_IDLE = 64
 _KEPT_POOLS = 8
 _MAX_FAILED_BUFFERS = 1000
@@ -155,9 +157,12 @@ class Transport:
                 raise NoResponse(f"{error}; cannot read the authority again: {failure}", False, True) from failure
         return await self._exchange(url, request, headers, until)
 
-    async def _exchange(self, url: str, request: Request, headers: dict[str, str], until: float) -> Response:
+    async def _exchange(
+        self, url: str, request: Request, headers: dict[str, str], until: float, probes: bool = False
+    ) -> Response:
         process, response = self._process(), None
-        connection = self._take_idle(process, url) or Connection(
+        fresh_since = math.inf if probes or request.method not in ("GET", "HEAD") else time.monotonic() - _FRESH
+        connection = self._take_idle(process, url, fresh_since) or Connection(
             self.runtime, self._nodes[url], self._trust, self._proxies[url], process.cookies
         )
         try:
@@ -166,6 +171,9 @@ class Transport:
                 raise NoResponse("the client is closed", was_sent=False)
             response = await connection.exchange(request, headers, until)
             return response
+        except Ended:
+            if connection.idle_since < fresh_since:
+                raise
         finally:
             if response and has_events(request, response):  # the connection stays busy, so that `close` ends it
                 response.events = EventStream(connection, response, process.discard)
@@ -177,6 +185,7 @@ class Transport:
                 process.discard(connection)
             if self.closed_at is not None:
                 _close_all(process.idle)
+        return await self._exchange(url, request, headers, until, probes=True)  # the unprobed connection had ended
 
     def close(self) -> None:
         """Ends every wait of this process. Any thread and any signal handler may call this."""
@@ -200,7 +209,7 @@ class Transport:
                         connection.socket.disown()
         return self._processes[pid]
 
-    def _take_idle(self, process: _Process, url: str) -> Connection | None:
+    def _take_idle(self, process: _Process, url: str, fresh_since: float) -> Connection | None:
         others, found = [], None
         while not found:
             try:
@@ -213,7 +222,7 @@ class Transport:
                 connection.socket.close()
             elif connection.url != url:
                 others.append(connection)
-            elif connection.top.is_silent():
+            elif connection.idle_since >= fresh_since or connection.top.is_silent():
                 found = connection
             else:
                 connection.socket.close()

@@ -60,7 +60,7 @@ export function dispatch(dispatcher: Dispatcher, exchange: Exchange): Promise<An
     const answer = (data?: Uint8Array) => (end(), resolve({ status, headers: headersOf(fields), body: data ?? new Uint8Array(), isTooLong: !data, isHead: method === "HEAD" }));
     const fail = (cause: unknown) => (end(), reject(new Error("the request has failed", { cause }))); // as fetch reports it
     const abort = (why: string) => (fail((abortion = new Error(why))), controller?.abort(abortion));
-    const timer = setTimeout(abort, firstSilenceMs(exchange), "timeout") as number & { refresh?: () => void };
+    const timer = setTimeout(abort, firstSilenceMs(exchange), "timeout") as unknown as number & { refresh?: () => void };
     const forget = signal && onAbort(signal, () => abort("the call has ended"));
     const handler = {
       onRequestStart: (started: Controller) => (abortion ? started.abort(abortion) : void (controller = started)),

@@ -141,7 +141,7 @@ class ImageScriptTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"tail", "stream follow jobs", "stream feed --follow", "stream work jobs/"})
+      strings = {"tail", "stream follow jobs", "stream feed jobs/ --follow", "stream work jobs/"})
   void anEndlessCommandEndsWhenItsStandardInputEnds(String command) throws Exception {
     Process tail = start(Map.of(), command.split(" ", -1));
     BufferedReader output = tail.inputReader(UTF_8);

@@ -22,7 +22,7 @@ class StreamInvariantsTest {
     SimNode master = run.active();
     client.write(new StreamWrite.Create("read", false, "a", false, null, null, false));
     client.write(new StreamWrite.Append("read", false, "b", false, null, null, null));
-    client.fill("stays", 10);
+    client.fill("stays", 9); // with this size, a step keeps "a" and "b" before the deletion
     run.pass(Duration.ofSeconds(12));
     client.write(new StreamWrite.Append("read", false, "c", false, null, null, null));
     Lookup lookup =

@@ -169,7 +169,7 @@ class Blocking(Test):
 
     def test_a_head_with_bare_line_feeds_fails_at_once(self) -> None:
         client = self.client(self.relay(lambda _: STORED.replace(b"\r", b""), KeptAlive).url, patience=0)
-        self.assertIn("CRLF", str(self.raised(replog.ReplogError, client.read, "a")))
+        self.assertIn("CRLF", str(self.raised(replog.UnavailableError, client.read, "a")))
 
     def test_an_early_refusal_of_a_long_body_is_read(self) -> None:
         class Early(Exchange):

@@ -94,6 +94,6 @@ class PythonClientIT {
         processes.shell(variables, "exec \"$PYTHON\" client/python/tests " + module);
 
     assertThat(run.exitCode()).as(run.err()).isZero();
-    assertThat(run.err()).containsPattern("Ran [1-9]\\d* tests").endsWith("\nOK\n");
+    assertThat(run.err()).containsPattern("Ran [1-9]\\d* tests? in").endsWith("\nOK\n");
   }
 }

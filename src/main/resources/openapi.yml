@@ -989,6 +989,7 @@ paths:
           description: Orders the appends of all writers. It must sort after the last Stream-Seq of this stream, byte by byte, or the master answers 409
           schema: {type: string, minLength: 1, maxLength: 1024}
         - {name: Idempotency-Key, in: header, description: "The stream stores one append for each key, as with the member key of /v1/writes. The master ignores it beside Producer-Id", schema: {type: string, minLength: 1, maxLength: 200}}
+        - {name: traceparent, in: header, description: "The W3C trace context. The log keeps it with the append, and a claim returns it. The master ignores an invalid one", schema: {type: string}}
         - {name: Replog-Create, in: header, description: 'Creates the stream if it is absent. The value is the JSON object of the member create of /v1/writes, such as {"ttl":60}', schema: {type: string}}
         - {name: Producer-Id, in: header, schema: {type: string, minLength: 1, maxLength: 200}}
         - {name: Producer-Epoch, in: header, description: A higher epoch fences the lower ones, schema: &producerNumber {type: integer, format: int64, minimum: 0, maximum: 9007199254740991}}
@@ -2635,6 +2636,7 @@ components:
         contentType: {type: string, description: The type of the body in base64}
         at: {type: string, description: "The offset at which the stream must end, as in If-Match"}
         close: {type: boolean, description: Closes the stream after this write}
+        traceparent: {description: "As the header traceparent of an append"}
         key: {type: string, description: "The stream stores one append for each key, as with the option key of the libraries. At most 200 bytes in percent-encoding"}
         producer:
           type: object
@@ -2755,6 +2757,7 @@ components:
         attempt: {type: integer, minimum: 1, description: "Only in a claim: one more than the failed attempts at this position"}
         lease: {type: string, description: "Only in a claim: the opaque id for POST /v1/leases/READER/NAME"}
         leaseMs: {type: integer, description: "Only in a claim: how long the lease lasts without a renewal"}
+        traceparent: {type: string, description: "Only in a claim or a skip: that of the page's first append, if it has one"}
         skipped: {type: integer, format: int64, description: "From the offset -1, the number of earlier appends that are gone"}
         time: {type: string, format: date-time, description: "That of the page's first append, unless version 0.13.0 or an earlier one wrote it"}
         messages: {type: array, items: {}, description: The data of a JSON stream}

@@ -17,6 +17,7 @@ import io.replog.cli.client.TrimCommand;
 import io.replog.cli.cluster.ClusterCommand;
 import io.replog.cli.cluster.MasterCommand;
 import io.replog.cli.cluster.SecondaryCommand;
+import io.replog.cli.cluster.TestNodeCommand;
 import io.replog.cli.echo.EchoClientCommand;
 import io.replog.cli.echo.EchoServerCommand;
 import io.replog.cli.keys.CaCommand;
@@ -125,7 +126,8 @@ public final class Commands {
         List.of(
             new Listed("cluster", "Run a whole cluster on this machine", ClusterCommand::new),
             new Listed("master", "Run a master or a standby", () -> new MasterCommand(runner)),
-            new Listed("secondary", "Run a secondary", () -> new SecondaryCommand(runner))));
+            new Listed("secondary", "Run a secondary", () -> new SecondaryCommand(runner)),
+            new Listed("test-node", "Run a node for one test", () -> new TestNodeCommand(runner))));
     all.put(
         "Append and read",
         List.of(

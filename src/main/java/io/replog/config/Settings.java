@@ -44,6 +44,8 @@ public final class Settings {
 
   private static final int MAX_QUOTED_LENGTH = 80;
 
+  private static volatile boolean ignoresEnvironment;
+
   private final NodeKind kind;
   private final Map<Property<?>, @Nullable String> options;
   private final Map<String, String> systemProperties;
@@ -86,7 +88,13 @@ public final class Settings {
     for (String name : System.getProperties().stringPropertyNames()) {
       properties.put(name, System.getProperty(name));
     }
-    return new Settings(kind, options, properties, System.getenv(), HostNames::ofThisMachine);
+    Map<String, String> environment = ignoresEnvironment ? Map.of() : System.getenv();
+    return new Settings(kind, options, properties, environment, HostNames::ofThisMachine);
+  }
+
+  /** Lets this process take no further setting from its environment variables. */
+  public static void ignoreEnvironment() {
+    ignoresEnvironment = true;
   }
 
   /** Returns a group with the defaults of its settings. See {@link SettingGroup#read}. */

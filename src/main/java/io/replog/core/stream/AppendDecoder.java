@@ -55,7 +55,7 @@ final class AppendDecoder {
     if (isUsual && peek() == '\n') {
       ByteBuffer body = ByteBuffer.wrap(payload).slice(at + 1, payload.length - at - 1);
       return new Append(
-          name, new Offset(n, sum), bytes, links, RowChange.NONE, false, 0, body, time);
+          name, new Offset(n, sum), bytes, links, RowChange.NONE, false, 0, body, time, null);
     } else if (isUsual && peek() == ' ' && linkCount > 0) {
       EntryHeader rest = EntryHeader.parseFields("append", name, payload, at + 1);
       return EntryCodec.readAppend(

@@ -1,7 +1,10 @@
 package io.replog.core.stream;
 
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Consecutive appends of one stream in the {@link ReadCache}, in one array and in the form of a
@@ -16,6 +19,9 @@ final class CachedRun {
 
   /** The end, the sum and the time of an append. */
   private static final int INDEX_BYTES = 2 * Integer.BYTES + Long.BYTES;
+
+  /** A traceparent, and its entry in the map. */
+  private static final int TRACE_BYTES = 160;
 
   /**
    * The position after {@code n} appends of a stream. The anchor stands for the stream: no other
@@ -52,6 +58,9 @@ final class CachedRun {
   private long[] times = {};
   private int count;
 
+  /** The traceparents by the index of their appends. Null until an append has one. */
+  private @Nullable Map<Integer, String> traces;
+
   CachedRun(StreamRow row, Offset before, long bytesBefore) {
     this.startOffset = before;
     this.bytesBefore = bytesBefore;
@@ -64,14 +73,14 @@ final class CachedRun {
   }
 
   long memoryBytes() {
-    return OVERHEAD_BYTES + data.length + (long) INDEX_BYTES * times.length;
+    return OVERHEAD_BYTES + data.length + (long) INDEX_BYTES * times.length + traceBytes();
   }
 
   boolean hasRoomFor(int length) {
-    return count == 0 || position(end()) + count * INDEX_BYTES + length <= MAX_BYTES;
+    return count == 0 || position(end()) + count * INDEX_BYTES + traceBytes() + length <= MAX_BYTES;
   }
 
-  void add(byte[] append, int sum, long timeMillis) {
+  void add(byte[] append, int sum, Origin origin) {
     int from = position(end());
     int to = from + separator + append.length;
     if (to > data.length) {
@@ -85,7 +94,11 @@ final class CachedRun {
     System.arraycopy(append, 0, data, from + separator, append.length);
     index[2 * count] = to;
     index[2 * count + 1] = sum;
-    times[count++] = timeMillis;
+    if (origin.trace() != null) {
+      traces = traces == null ? new HashMap<>() : traces;
+      traces.put(count, origin.trace());
+    }
+    times[count++] = origin.timeMillis();
   }
 
   /** Frees the room for further appends. */
@@ -96,8 +109,17 @@ final class CachedRun {
   }
 
   /** Returns the time of append {@code n}, which this run has. */
-  long timeMillis(long n) {
+  private long timeMillis(long n) {
     return times[within(n) - 1];
+  }
+
+  /** Returns the time and the trace of append {@code n}, which this run has. */
+  Origin origin(long n) {
+    return new Origin(timeMillis(n), traces == null ? null : traces.get(within(n) - 1));
+  }
+
+  private long traceBytes() {
+    return traces == null ? 0 : (long) TRACE_BYTES * traces.size();
   }
 
   Offset offset(long n) {

@@ -195,6 +195,7 @@ final class EntryCodec {
     writeChange(out, append.change());
     out.putFlag("base64", append.base64());
     out.putUnlessZero("parts", append.parts());
+    out.put("trace", append.trace());
     return out;
   }
 
@@ -219,7 +220,8 @@ final class EntryCodec {
         in.hasFlag("base64"),
         (int) parts,
         in.body(),
-        time);
+        time,
+        Traceparent.validOrNull(in.optional("trace")));
   }
 
   private static EntryHeader writeChange(EntryHeader out, RowChange change) {

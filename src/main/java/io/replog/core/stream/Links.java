@@ -75,7 +75,7 @@ public final class Links<E extends Exception> {
    * @param next the offset after the last one, which is the row's end if no more follow
    * @param bytesUpToNext the length of all appends of the stream before that offset
    * @param ends the offset after each append
-   * @param times the {@link Append#timeMillis} of each
+   * @param origins the time and the trace of each
    * @param firstSequence the first entry of the first append; 0 if there is none
    * @param lastSequence the last entry of the last append; 0 if there is none
    */
@@ -85,7 +85,7 @@ public final class Links<E extends Exception> {
       Offset next,
       long bytesUpToNext,
       List<Offset> ends,
-      List<Long> times,
+      List<Origin> origins,
       long firstSequence,
       long lastSequence) {
     private static Page empty(Offset at, long bytesUpToThere) {
@@ -114,7 +114,7 @@ public final class Links<E extends Exception> {
   }
 
   /** Consecutive appends, the newest first. */
-  private record Run(List<byte[]> appends, List<Offset> ends, List<Long> times) {
+  private record Run(List<byte[]> appends, List<Offset> ends, List<Origin> origins) {
     Run() {
       this(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
     }
@@ -122,7 +122,7 @@ public final class Links<E extends Exception> {
     void add(Loaded older) {
       appends.add(older.body().data());
       ends.add(older.append().end());
-      times.add(older.append().timeMillis());
+      origins.add(older.append().origin());
     }
   }
 
@@ -307,7 +307,7 @@ public final class Links<E extends Exception> {
         end,
         newest.append().bytes(),
         run.ends().reversed(),
-        run.times().reversed(),
+        run.origins().reversed(),
         sequence - oldest.append().parts(),
         lastSequence);
   }
@@ -350,7 +350,7 @@ public final class Links<E extends Exception> {
     long count = halvedToFit(before, most, limit, maxBytes / Math.max(1, first.body().length()));
     List<byte[]> appends = new ArrayList<>(List.of(first.body().data()));
     List<Offset> ends = new ArrayList<>(List.of(first.append().end()));
-    List<Long> times = new ArrayList<>(List.of(first.append().timeMillis()));
+    List<Origin> origins = new ArrayList<>(List.of(first.append().origin()));
     BooleanSupplier deadline = log.deadline();
     long reached = before + 1;
     // Links lead backwards, so a page that may end early grows in runs. Its first run always ends.
@@ -367,14 +367,14 @@ public final class Links<E extends Exception> {
       }
       appends.addAll(run.appends().reversed());
       ends.addAll(run.ends().reversed());
-      times.addAll(run.times().reversed());
+      origins.addAll(run.origins().reversed());
       reached = to;
       width = Math.min(2 * width, MAX_RUN_APPENDS);
     }
     long bytes = reached == before + 1 ? first.append().bytes() : bytesUpTo(reached);
     long firstSequence = find(before + 1) - first.append().parts();
     return new Page(
-        appends, first.start(), ends.getLast(), bytes, ends, times, firstSequence, find(reached));
+        appends, first.start(), ends.getLast(), bytes, ends, origins, firstSequence, find(reached));
   }
 
   /**

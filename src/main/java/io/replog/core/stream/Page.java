@@ -12,7 +12,7 @@ import java.util.List;
  * @param bytesUpToNext the length of all appends of the stream before that offset
  * @param reached a sequence at or before that of the last append
  * @param isFromArchive whether the read of this page has needed the archive
- * @param firstMillis the {@link StreamEntry.Append#timeMillis} of the first append; 0 without any
+ * @param first the time and the trace of the first append
  * @param items the single appends; empty unless the page is {@link #itemized}
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared or changed
@@ -24,7 +24,7 @@ public record Page(
     long bytesUpToNext,
     long reached,
     boolean isFromArchive,
-    long firstMillis,
+    Origin first,
     List<Item> items) {
   /** One append: the offset after it, its time, and its place in the body. */
   public record Item(Offset end, long timeMillis, int from, int length) {}
@@ -39,7 +39,7 @@ public record Page(
         row.tail().bytes(),
         0,
         false,
-        0,
+        Origin.UNKNOWN,
         List.of());
   }
 
@@ -55,7 +55,11 @@ public record Page(
     for (byte[] data : read.appends()) {
       at += isJson ? 1 : 0; // the bracket or a comma
       items.add(
-          new Item(read.ends().get(items.size()), read.times().get(items.size()), at, data.length));
+          new Item(
+              read.ends().get(items.size()),
+              read.origins().get(items.size()).timeMillis(),
+              at,
+              data.length));
       at += data.length;
     }
     return of(read, isJson, isFromArchive, items);
@@ -70,7 +74,7 @@ public record Page(
         read.bytesUpToNext(),
         read.lastSequence(),
         isFromArchive,
-        read.times().isEmpty() ? 0 : read.times().getFirst(),
+        read.origins().isEmpty() ? Origin.UNKNOWN : read.origins().getFirst(),
         items);
   }
 

@@ -202,7 +202,7 @@ public final class ReadCache {
       return;
     }
     if (body != null && body.storedBytes() <= CachedRun.MAX_BYTES) {
-      extend(before.tail(), after, body, change.timeMillis());
+      extend(before.tail(), after, body, change.origin());
     }
     if (after.forgets()) {
       dropBelowFloor(after);
@@ -281,7 +281,7 @@ public final class ReadCache {
         last.bytesUpTo(to),
         0,
         false,
-        found.getFirst().timeMillis(from + 1),
+        found.getFirst().origin(from + 1),
         items);
   }
 
@@ -320,7 +320,7 @@ public final class ReadCache {
         long gapEnd = later.isEmpty() ? page.next().n() : later.firstKey().n();
         bytes -= run.memoryBytes();
         for (int j = i; run.end() < gapEnd && run.hasRoomFor(appends.get(j).length); j++) {
-          run.add(appends.get(j), page.ends().get(j).sum(), page.times().get(j));
+          run.add(appends.get(j), page.ends().get(j).sum(), page.origins().get(j));
         }
         run.shrink();
         run.validUpTo = validUpTo;
@@ -345,7 +345,7 @@ public final class ReadCache {
   }
 
   /** The cache stops following a stream once a whole run has found no reader. */
-  private void extend(Tail before, StreamRow row, StreamBody body, long timeMillis) {
+  private void extend(Tail before, StreamRow row, StreamBody body, Origin origin) {
     Offset from = before.end();
     CachedRun run = runAtOrBefore(row, Long.MAX_VALUE);
     if (run == null || run.end() > from.n()) {
@@ -365,7 +365,7 @@ public final class ReadCache {
     }
     long sequence = row.tail().frontier().getFirst() - (body.parts().size() - 1);
     bytes -= run.memoryBytes();
-    run.add(data, row.end().sum(), timeMillis);
+    run.add(data, row.end().sum(), origin);
     run.validUpTo = Math.min(run.validUpTo, sequence);
     bytes += run.memoryBytes();
     evict();

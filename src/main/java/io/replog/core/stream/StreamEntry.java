@@ -49,6 +49,7 @@ public sealed interface StreamEntry {
    * @param text the stored body, or its last piece
    * @param timeMillis the timestamp of the frame in which a master first wrote this append; 0 if
    *     version 0.13.0 or an earlier one did
+   * @param trace the {@link Traceparent} of the write, or null
    */
   record Append(
       String name,
@@ -59,10 +60,15 @@ public sealed interface StreamEntry {
       boolean base64,
       int parts,
       ByteBuffer text,
-      long timeMillis)
+      long timeMillis,
+      @Nullable String trace)
       implements StreamEntry {
+    Origin origin() {
+      return new Origin(timeMillis, trace);
+    }
+
     Append at(long millis) {
-      return new Append(name, end, bytes, links, change, base64, parts, text, millis);
+      return new Append(name, end, bytes, links, change, base64, parts, text, millis, trace);
     }
   }
 

@@ -47,6 +47,10 @@ public final class StreamFrame {
 
   /** Appends a body, which must not be empty. */
   public StreamRow append(StreamRow row, StreamBody body, RowChange change) {
+    return append(row, body, change, null);
+  }
+
+  StreamRow append(StreamRow row, StreamBody body, RowChange change, @Nullable String trace) {
     List<ByteBuffer> parts = body.parts();
     for (ByteBuffer part : parts.subList(0, parts.size() - 1)) {
       entries.add(new StreamEntry.Part(row.name(), part));
@@ -61,7 +65,8 @@ public final class StreamFrame {
             body.isBase64(),
             parts.size() - 1,
             parts.getLast(),
-            0),
+            0,
+            trace),
         row);
   }
 

@@ -99,6 +99,7 @@ public record StreamRequest(
    * @param ifMatch the offset at which the stream must end, null for any
    * @param text null if the body is the same for every stream of its media type
    * @param create the settings with which the append creates an absent stream, or null
+   * @param trace a valid {@link Traceparent}, or null
    */
   public record Append(
       @Nullable String contentType,
@@ -109,7 +110,8 @@ public record StreamRequest(
       @Nullable Offset ifMatch,
       @Nullable TextForms text,
       StatedSettings stated,
-      @Nullable Create create)
+      @Nullable Create create,
+      @Nullable String trace)
       implements Action {
     public Append {
       if (body.isEmpty() ? !close : contentType == null) {
@@ -125,12 +127,22 @@ public record StreamRequest(
         @Nullable Producer producer,
         @Nullable String seq,
         @Nullable Offset ifMatch) {
-      this(contentType, body, close, producer, seq, ifMatch, null, StatedSettings.NONE, null);
+      this(contentType, body, close, producer, seq, ifMatch, null, StatedSettings.NONE, null, null);
     }
 
     /** Returns this append, which then also creates an absent stream, in the same frame. */
     public Append creating(Create settings) {
-      return new Append(contentType, body, close, producer, seq, ifMatch, text, stated, settings);
+      return new Append(
+          contentType, body, close, producer, seq, ifMatch, text, stated, settings, trace);
+    }
+
+    /** Returns this append with a {@link Traceparent}, unless that is null or not valid. */
+    public Append traced(@Nullable String traceparent) {
+      String valid = Traceparent.validOrNull(traceparent);
+      return valid == null
+          ? this
+          : new Append(
+              contentType, body, close, producer, seq, ifMatch, text, stated, create, valid);
     }
 
     /** Appends wherever the stream ends. */

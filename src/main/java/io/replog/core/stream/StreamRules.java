@@ -340,7 +340,7 @@ public record StreamRules(
       row = frame.append(row, partial, RowChange.NONE);
     }
     if (!body.isEmpty() || create.closed()) {
-      row = change(frame, row, body, new RowChange(create.closed(), null, null, 0, null));
+      row = change(frame, row, body, new RowChange(create.closed(), null, null, 0, null), null);
     }
     Created created =
         new Created(
@@ -417,7 +417,7 @@ public record StreamRules(
       return new Answer(new StreamOutcome.Invalid(conflict));
     }
     RowChange change = new RowChange(append.close(), producer, seq, used(row.settings()), null);
-    StreamRow after = change(frame, row, body, change);
+    StreamRow after = change(frame, row, body, change, append.trace());
     return new Write(
         frame,
         new Appended(false, after.end(), after.closed(), producer, row.id()),
@@ -567,8 +567,8 @@ public record StreamRules(
   }
 
   private static StreamRow change(
-      StreamFrame frame, StreamRow row, StreamBody body, RowChange change) {
-    return body.isEmpty() ? frame.update(row, change) : frame.append(row, body, change);
+      StreamFrame frame, StreamRow row, StreamBody body, RowChange change, @Nullable String trace) {
+    return body.isEmpty() ? frame.update(row, change) : frame.append(row, body, change, trace);
   }
 
   private long used(StreamSettings settings) {

@@ -72,7 +72,7 @@ final class StreamInput {
       StatedSettings stated) {
     if (bytes.length == 0) {
       return new StreamRequest.Append(
-          null, StreamBody.EMPTY, closes, producer, seq, ifMatch, null, stated, null);
+          null, StreamBody.EMPTY, closes, producer, seq, ifMatch, null, stated, null, null);
     } else if (type == null) {
       throw new IllegalArgumentException("an append needs the Content-Type of its stream");
     }
@@ -81,7 +81,7 @@ final class StreamInput {
       throw new IllegalArgumentException("the JSON array must have at least one element");
     }
     return new StreamRequest.Append(
-        type, body, closes, producer, seq, ifMatch, forms(type, bytes, body), stated, null);
+        type, body, closes, producer, seq, ifMatch, forms(type, bytes, body), stated, null, null);
   }
 
   /** Returns JSON in UTF-8, lines of JSON without marks, and any other body as it is. */

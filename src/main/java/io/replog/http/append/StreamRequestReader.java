@@ -200,7 +200,8 @@ final class StreamRequestReader {
     }
     String type = bytes.length == 0 ? null : contentType();
     StreamRequest.Append append =
-        StreamInput.append(type, bytes, closes, producer, seq, ifMatch(), settings());
+        StreamInput.append(type, bytes, closes, producer, seq, ifMatch(), settings())
+            .traced(headers.get(AppendTraces.TRACEPARENT));
     StreamRequest.Create create = header(CREATE, json -> creation(json, type));
     if (create != null && !append.stated().equals(StatedSettings.NONE)) {
       throw ProblemException.invalid(

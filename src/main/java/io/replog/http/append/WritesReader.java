@@ -17,6 +17,7 @@ import io.replog.core.stream.StreamName;
 import io.replog.core.stream.StreamRequest;
 import io.replog.core.stream.StreamRequest.Action;
 import io.replog.core.stream.StreamRequest.Create;
+import io.replog.core.stream.Traceparent;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.request.Rfc3339;
 import io.replog.http.request.StreamPath;
@@ -40,6 +41,7 @@ final class WritesReader {
           "key",
           "producer",
           "create",
+          "traceparent",
           "reader",
           "from",
           "position");
@@ -152,14 +154,23 @@ final class WritesReader {
     }
     StreamRequest.Append append =
         StreamInput.append(
-            type,
-            data,
-            closes,
-            producer(),
-            null,
-            write.text("at", Offset::parse),
-            StatedSettings.NONE);
+                type,
+                data,
+                closes,
+                producer(),
+                null,
+                write.text("at", Offset::parse),
+                StatedSettings.NONE)
+            .traced(traceparent());
     return create == null ? append : append.creating(creation(create, type, false));
+  }
+
+  /** Returns null for any value that cannot be a traceparent. */
+  private @Nullable String traceparent() {
+    JsonSpan value = write.get("traceparent");
+    return value != null && value.isString() && value.length() == Traceparent.LENGTH + 2
+        ? value.toString().replace("\"", "")
+        : null;
   }
 
   private byte[] data() {

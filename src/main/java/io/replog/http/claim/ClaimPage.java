@@ -17,6 +17,7 @@ import io.replog.http.stream.Start;
 import io.replog.http.stream.StreamReads;
 import io.replog.node.claim.Claim;
 import io.replog.replication.http.StreamBody;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -102,12 +103,15 @@ final class ClaimPage implements Claim.Pages {
             .map(grant -> further.getOrDefault(grant.name(), requireNonNull(page)))
             .toList();
     return JsonPages.all(
-        pages, i -> members.apply(grants.get(i)), reads.body(loader, client), false);
+        pages,
+        i -> withTrace(pages.get(i), members.apply(grants.get(i))),
+        reads.body(loader, client),
+        false);
   }
 
   /** Returns the page that was read last, with further members. */
   HttpResponse<?> response(Map<String, ?> more) {
-    return JsonPages.one(requireNonNull(page), more, reads.body(loader, client));
+    return JsonPages.one(requireNonNull(page), withTrace(page, more), reads.body(loader, client));
   }
 
   /** Returns the error of the page that was read last, or null if the page has data. */
@@ -123,6 +127,16 @@ final class ClaimPage implements Claim.Pages {
             loader.close();
           }
         });
+  }
+
+  private static Map<String, ?> withTrace(ReadResult result, Map<String, ?> members) {
+    String trace = result instanceof ReadResult.Data data ? data.page().first().trace() : null;
+    if (trace == null) {
+      return members;
+    }
+    Map<String, Object> all = new HashMap<>(members);
+    all.put("traceparent", trace);
+    return all;
   }
 
   private CompletableFuture<ReadResult> load(StreamRow row, Offset from, Claim.Width width) {

@@ -118,8 +118,8 @@ public final class JsonPages {
         json.writeStringProperty("next", data.page().next().toString());
         json.writeBooleanProperty("upToDate", data.isUpToDate());
         json.writeBooleanProperty("closed", data.isClosed());
-        if (data.page().firstMillis() != 0) {
-          json.writeStringProperty("time", Rfc3339.format(data.page().firstMillis()));
+        if (data.page().first().timeMillis() != 0) {
+          json.writeStringProperty("time", Rfc3339.format(data.page().first().timeMillis()));
         }
         if (!data.row().isJson()) {
           json.writeStringProperty("contentType", data.row().settings().contentType());

@@ -209,7 +209,8 @@ public final class RecentAppends implements Repetitions {
       return;
     }
     Producer producer = change.producer();
-    if (producer != null && change.timeMillis() == 0) { // a master of 0.13.0 stores no call
+    if (producer != null
+        && change.origin().timeMillis() == 0) { // a master of 0.13.0 stores no call
       skipped = timeOf(frame.last());
       spans.add(skipped.epoch(), skipped.timestamp());
     }

@@ -157,7 +157,7 @@ class StreamRulesTest {
 
   private static StreamRequest.Append closing(StatedSettings stated) {
     return new StreamRequest.Append(
-        null, StreamBody.EMPTY, true, null, null, null, null, stated, null);
+        null, StreamBody.EMPTY, true, null, null, null, null, stated, null, null);
   }
 
   private static StreamRequest.Append stating(StatedSettings stated) {
@@ -171,6 +171,7 @@ class StreamRulesTest {
         null,
         null,
         stated,
+        null,
         null);
   }
 

@@ -144,7 +144,7 @@ class StreamTableTest {
     assertThat(log.add(null, delete)).isEmpty();
     assertThat(log.add("key", delete)).isEmpty();
     assertThat(log.add("", delete))
-        .containsExactly(new StreamTable.Applied("s", row, null, null, null, 0));
+        .containsExactly(new StreamTable.Applied("s", row, null, null, null, Origin.UNKNOWN));
   }
 
   @ParameterizedTest

@@ -26,6 +26,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -235,6 +236,36 @@ class SharedWriteTest {
 
     assertThat(commit("{'stream':'s','reader':'r','position':'" + END + "'}").body())
         .contains(END.toString());
+  }
+
+  @Test
+  void anAppendKeepsAValidTraceparentAndIgnoresAnyOther() {
+    String valid = "00-" + "1a".repeat(16) + "-" + "2b".repeat(8) + "-01";
+    List<String> invalid =
+        List.of(
+            "",
+            "x",
+            valid + "-",
+            valid.replace('a', 'A'),
+            valid.replace("1a", "00"),
+            valid.replace("2b", "00"),
+            "ff" + valid.substring(2),
+            "0".repeat(5000));
+    for (String text : Stream.concat(Stream.of(valid), invalid.stream()).toList()) {
+      streams.requests.clear();
+      assertThat(
+              statuses(
+                  write("{'stream':'s','append':[1],'create':{},'traceparent':'" + text + "'}")))
+          .containsExactly(204);
+      assertThat(api.post("/v1/stream/s", "[1]", "traceparent", text).status()).isEqualTo(204);
+
+      assertThat(streams.requests)
+          .hasSize(2)
+          .map(request -> ((StreamRequest.Append) request.action()).trace())
+          .containsOnly(text.equals(valid) ? valid : null);
+    }
+    assertThat(statuses(write("{'stream':'s','append':[1],'traceparent':{'a':7}}")))
+        .containsExactly(204);
   }
 
   @Test

@@ -98,7 +98,8 @@ public sealed interface StreamWrite {
                   offset(a.ifMatch()),
                   null,
                   StatedSettings.NONE,
-                  a.create() == null ? null : a.create().request(null).creation());
+                  a.create() == null ? null : a.create().request(null).creation(),
+                  null);
           case Store s ->
               new StreamRequest.StoreReader(READER, offset(s.offset()), offset(s.ifMatch()));
           case Delete _ -> new StreamRequest.Delete();

@@ -23,7 +23,7 @@ public final class Traceparent {
     for (int i = "00-".length(); isValid && text != null && i < LENGTH; i++) {
       char c = text.charAt(i);
       isValid =
-          i == TRACE_END || i == PARENT_END
+          (i == TRACE_END || i == PARENT_END)
               ? c == '-'
               : (c >= '0' && c <= '9') || (c >= 'a' && c <= 'f');
     }

@@ -149,6 +149,21 @@ class Blocking(Workers):
         pools.retry_stream("pool", f"{self.name}/0", replog.BEGINNING)
         self.assertEqual(self.pool().deferred, 0)
 
+    def test_a_replay_with_deferred_also_ends_the_timers(self):
+        def handler(job):
+            runs.append(job.stream)
+            if runs.count(job.stream) == 1:
+                job.park("x") if job.values[0] else job.defer(900)
+
+        runs, pools = [], self.client().pools
+        for number in range(2):
+            self.fill(f"{self.name}/{number}", number)
+        self.start(handler)
+        wait_for(lambda: ((pool := self.pool()).parked, pool.deferred) == (1, 1))
+        self.raised(TypeError, pools.retry, "pool", self.name, deferred="false")
+        self.assertEqual(pools.retry("pool", self.name, deferred=True), 2)
+        wait_for(lambda: len(runs) == 4)
+
     def test_a_defer_is_repeated_through_an_outage_while_the_lease_is_renewed(self):
         def answer(request):
             if b'"defer"' not in request.body:

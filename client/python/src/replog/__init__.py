@@ -1,4 +1,7 @@
-"""Client of replog, a replicated log with named streams. Times are in seconds."""
+"""Client of replog, a replicated log with named streams. Times are in seconds.
+
+PYTEST_DONT_REWRITE keeps pytest from warning if a program has imported this package before it starts pytest.
+"""
 
 import sys as _sys
 

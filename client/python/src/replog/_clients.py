@@ -18,7 +18,7 @@ from ._batches import WAIT_AFTER_INTERRUPTION, AsyncProducer, Producer
 from ._callers import may_wait_for_senders
 from ._cluster import Cluster, Token
 from ._commits import Writes, commit
-from ._credentials import default_authorities, read_authority, read_token
+from ._credentials import default_authorities, read_authority, read_token, urls_of_test_nodes
 from ._errors import ReplogError
 from ._feed import AsyncFeed, Feed, Known
 from ._follow import AsyncFollower, Follower, Streams
@@ -31,12 +31,15 @@ from ._reports import Pause
 from ._runtime import Asyncio, Blocking, Runtime, finish, iterate
 from ._streams import Create
 from ._ticker import TICK
+from ._traces import traced_write
 from ._transport import Transport
 from ._urls import Url, parse_url
 from ._watch import AsyncWatcher, Watcher
 from ._work import Options, Worker, is_in_handler
 
 _LONGEST_GRACE = 1e9  # an infinite end would mean that no drain has begun
+
+_commit = traced_write("commit")(commit)
 
 
 class _Calls:
@@ -78,8 +81,9 @@ class _Client(_Calls):
         silence, but may take any time while its response arrives.
         """
         nodes = _parse((os.environ.get("REPLOG_URL") or "localhost:8080") if urls is None else urls)
-        token = _token_of_environment() if token is None else token
-        ca_file = ca_file or os.environ.get("REPLOG_TLS_CA_FILE")
+        if not urls_of_test_nodes.issuperset(map(str, nodes)):
+            token = _token_of_environment() if token is None else token
+            ca_file = ca_file or os.environ.get("REPLOG_TLS_CA_FILE")
         if token and ca_file and any(node.scheme == "http" for node in nodes):
             raise ValueError("an http URL would reveal the token although an authority is set; use https")
         authority = read_authority(ca_file) if ca_file else None
@@ -256,7 +260,7 @@ class Client(_Client):
         One string, bytes or dict in place of the values is a TypeError.
         """
         content, settings = _streams.encode_all(values, self._to_json), _streams.settings_of(create)
-        return finish(_streams.append(self._cluster, name, content, at, key, settings, deadline))
+        return finish(_streams.append_all(self._cluster, name, content, at, key, settings, deadline))
 
     def commit(self, writes: Writes, *, key: Key | None = None, deadline: float | None = None) -> list[str]:
         """Stores up to 100 writes exactly once, all of them or none. Each stream may have one Write.
@@ -267,7 +271,7 @@ class Client(_Client):
         recognizes a repetition, it is the write's own `at`. BEGINNING stands for an offset that is unknown.
         A refusal raises the error of its first failed write, whose `failed` has them all.
         """
-        return finish(commit(self._cluster, writes, self._to_json, deadline, key))
+        return finish(_commit(self._cluster, writes, self._to_json, deadline, key))
 
     def producer(self, name: str, *, create: Create = False, content_type: str | None = None) -> Producer:
         """Returns a producer, which appends many values to one stream with few requests.
@@ -479,14 +483,14 @@ class AsyncClient(_Client):
     ) -> str:
         """Like Client.append_all."""
         content, settings = _streams.encode_all(values, self._to_json), _streams.settings_of(create)
-        return await _streams.append(self._cluster, name, content, at, key, settings, deadline)
+        return await _streams.append_all(self._cluster, name, content, at, key, settings, deadline)
 
     async def commit(self, writes: Writes, *, key: Key | None = None, deadline: float | None = None) -> list[str]:
         """Like Client.commit. It takes its turn among the writes to each of its streams.
 
         If you cancel a commit, it can still arrive after a later append.
         """
-        return await commit(self._cluster, writes, self._to_json, deadline, key)
+        return await _commit(self._cluster, writes, self._to_json, deadline, key)
 
     def producer(self, name: str, *, create: Create = False, content_type: str | None = None) -> AsyncProducer:
         """Like Client.producer."""

@@ -31,6 +31,7 @@ from ._request import Request, Stopwatch, TimeLimit
 from ._response import Response, TooLong
 from ._runtime import Alarm, Interrupted
 from ._sharing import Pool, Seat
+from ._traces import Traceparents
 from ._transport import Transport
 from ._writes import Result, body_of, results_of
 
@@ -68,6 +69,7 @@ class Cluster:
         self.transport = transport
         self.runtime = transport.runtime
         self.patience = patience
+        self.traceparents = Traceparents()
         self._urls = urls  # in the order in which the next call tries them
         self._token_source = token if callable(token) else None
         self._token = None if token is None or callable(token) else checked_token(token)

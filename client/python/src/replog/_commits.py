@@ -96,20 +96,29 @@ class _Sender:
     """Sends one commit. The producer of its `numbered` part covers all parts."""
 
     def __init__(
-        self, cluster: Cluster, request: Request, parts: list[_Part], numbered: _Part | None, call: Call | None
+        self,
+        cluster: Cluster,
+        request: Request,
+        parts: list[_Part],
+        numbered: _Part | None,
+        call: Call | None,
+        traceparent: str | None,
     ) -> None:
         self._cluster, self._request, self._parts, self._numbered, self._call = cluster, request, parts, numbered, call
+        self._traceparent = traceparent
 
     async def send(self, producer: Producer | None) -> tuple[list[str], bool]:
-        request = self._request
-        request.restate = partial(_state, self._parts, self._numbered, producer, self._call)
+        request, traceparents = self._request, self._cluster.traceparents
+        traceparent = self._traceparent if self._traceparent and traceparents.are_taken() else None
+        request.restate = partial(_state, self._parts, self._numbered, producer, self._call, traceparent)
         request.restate(request)
         try:
             return await self._cluster.send(request, self._committed)
         except ReplogError as error:
-            if not (self._call and refuses_call(error)):
+            if self._call and refuses_call(error):
+                self._call = None
+            elif not (traceparent and traceparents.note_refusal(error)):
                 raise
-        self._call = None
         return await self.send(producer)
 
     def _committed(self, response: Response) -> tuple[list[str], bool]:
@@ -126,6 +135,7 @@ async def commit(
     deadline: float | None,
     key: Key | None = None,
     guard: Position | None = None,
+    traceparent: str | None = None,
 ) -> list[str]:
     """`guard` becomes the last write. It refuses a repetition, so the commit then needs neither producer nor call."""
     parts = [_part_of(write, encoder) for write in (*writes, *([guard] if guard else []))]
@@ -141,7 +151,7 @@ async def commit(
         raise ValueError("a commit with a key needs an append, whose stream keeps the key")
     request = Request("POST", "/v1/writes", {}, {"Content-Type": JSON}, is_write=True, until=until(deadline))
     call = Call() if not guard and any("create" in part.members for part in parts) else None
-    send = _Sender(cluster, request, parts, numbered, call).send
+    send = _Sender(cluster, request, parts, numbered, call, traceparent).send
     async with cluster.queue(request, set(map(writes_to, names)), 1) if cluster.runtime.loop() else nullcontext():
         for name in names:
             await await_producers(cluster, name, request.until)
@@ -168,7 +178,12 @@ def _safe_offset(members: Mapping[str, Any]) -> str:
 
 
 def _state(
-    parts: list[_Part], numbered: _Part | None, producer: Producer | None, call: Call | None, request: Request
+    parts: list[_Part],
+    numbered: _Part | None,
+    producer: Producer | None,
+    call: Call | None,
+    traceparent: str | None,
+    request: Request,
 ) -> None:
     """Writes the body of the next attempt."""
     writes, of_call = [], call and call.members(request)
@@ -176,6 +191,8 @@ def _state(
         members = dict(part.members)
         if of_call and "create" in members:
             members["create"] = members["create"] | of_call
+        if traceparent and part.content:
+            members["traceparent"] = traceparent
         if producer and part is numbered:
             members["producer"] = {"id": producer.id, "epoch": producer.epoch, "seq": producer.number}
             # A new stream would not know the producer, although a consumer may have read and deleted the first one.

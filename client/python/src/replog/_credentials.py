@@ -12,6 +12,9 @@ import certifi
 _TOKEN = re.compile(r"[A-Za-z0-9._~+/=-]+")
 _TOKEN_RULE = "letters, digits and -._~+/="
 
+urls_of_test_nodes: set[str] = set()
+"""A client of these nodes ignores the credentials of the environment, which are meant for another cluster."""
+
 
 def lines_of(content: str | bytes) -> list[str]:
     """Returns the lines that have more than a comment. A word that begins with # starts a comment."""

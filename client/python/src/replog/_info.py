@@ -12,6 +12,7 @@ from ._pages import NOW, path_of
 from ._request import Request
 from ._response import Response
 from ._times import time_of
+from ._traces import traced, traced_items
 
 
 @dataclass(frozen=True)
@@ -50,6 +51,7 @@ class StreamDetails:
     """Tells the stream from earlier ones of its name. A node of 0.13.0 sends it only in a watch."""
 
 
+@traced_items("list_streams")
 async def list_streams(
     cluster: Cluster, prefix: str = "", *, deadline: float | None = None
 ) -> AsyncIterator[StreamInfo]:
@@ -64,6 +66,7 @@ async def list_streams(
             return
 
 
+@traced("info", stream="name")
 async def info(cluster: Cluster, name: str, *, deadline: float | None = None) -> StreamDetails:
     """Returns a stream's settings and its end. This does not count as a use, so it renews no TTL."""
     return await look_up(cluster, name, until(deadline))

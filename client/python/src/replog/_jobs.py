@@ -12,9 +12,10 @@ from ._errors import JobLostError, OutcomeUnknownError, ReplogError, named
 from ._pages import Page
 from ._runtime import finish
 from ._times import in_utc
+from ._traces import traced_write
 
-type Commit = Callable[[Writes, float | None], Awaitable[list[str]]]
-"""Commits writes, and then the job's position, within a deadline."""
+type Commit = Callable[[Writes, float | None, str | None], Awaitable[list[str]]]
+"""Commits writes, and then the job's position, within a deadline. The last argument is a traceparent."""
 
 POSITION_CONFLICTS = 400, 404, 410, 412
 """With these, the master refuses the position of a job that another worker has done, or whose stream is gone."""
@@ -50,11 +51,17 @@ class Verdict:
         self.is_finishing = True
         return self._finish(self._commit, listed, deadline, stream)
 
+    @traced_write("finish", stream="stream")
     async def _finish(
-        self, commit: Commit, writes: list[Write | Expect | Position], deadline: float | None, stream: str
+        self,
+        commit: Commit,
+        writes: list[Write | Expect | Position],
+        deadline: float | None,
+        stream: str,
+        traceparent: str | None = None,
     ) -> list[str]:
         try:
-            offsets = await commit(writes, deadline)
+            offsets = await commit(writes, deadline, traceparent)
         except ReplogError as error:
             self.is_in_doubt |= isinstance(error, OutcomeUnknownError)
             if not (cause := error.failed.get(len(writes))) or cause.status not in POSITION_CONFLICTS:

@@ -12,8 +12,10 @@ from ._pages import path_of
 from ._request import Request
 from ._streams import await_producers, checked_at, seconds_of, turn
 from ._times import in_utc
+from ._traces import traced
 
 
+@traced("set_lifetime", stream="name")
 async def set_lifetime(
     cluster: Cluster,
     name: str,
@@ -36,6 +38,7 @@ async def set_lifetime(
     await _change(cluster, name, seconds_of(ttl), _as_stored(expires_at), at, deadline)
 
 
+@traced("keep", stream="name")
 async def keep(cluster: Cluster, name: str, *, at: str | None = None, deadline: float | None = None) -> None:
     """Like set_lifetime, but the stream no longer expires."""
     await _change(cluster, name, None, None, at, deadline)

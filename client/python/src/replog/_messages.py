@@ -13,6 +13,7 @@ from ._producers import Key, text_of_key
 from ._repetitions import Repetitions
 from ._request import Request
 from ._response import MAX_BYTES, Response, TooLong
+from ._traces import traced, traced_items
 
 _LEAST_PAGE, _MOST_PAGE = 256, 8192  # messages
 _FEWEST = 8  # so many of the longest messages fit into a response, also if JSON escapes each character
@@ -26,6 +27,7 @@ class Message:
     text: str
 
 
+@traced("append_message", kind="PRODUCER")
 async def append_message(
     cluster: Cluster,
     text: str,
@@ -50,6 +52,7 @@ async def append_message(
     return sequence
 
 
+@traced_items("read_messages")
 async def read_messages(
     cluster: Cluster,
     start: int | None = None,

@@ -10,6 +10,7 @@ from ._json import UNDECODABLE, decode_pages, to_json
 from ._pages import JSON, Page, page_of, path_of
 from ._request import Request
 from ._response import Response
+from ._traces import traced
 
 type _Listed = Literal["failing", "deferred", "parked"]
 
@@ -62,12 +63,14 @@ class Skipped:
     """The skipped append, unless it was gone or cannot be decoded."""
 
 
+@traced("pools.list")
 async def list_pools(cluster: Cluster, *, deadline: float | None = None) -> list[Pool]:
     """Returns the pools from which workers have claimed at the present master."""
     request = Request("GET", "/v1/pools", until=until(deadline))
     return await cluster.send(request, lambda response: [_pool(one) for one in response.json()["pools"]])
 
 
+@traced("pools.show")
 async def show(
     cluster: Cluster, reader: str, prefix: str, *, state: _Listed | None = None, deadline: float | None = None
 ) -> Pool:
@@ -76,18 +79,27 @@ async def show(
     return replace(pages[-1], behind=[stream for page in pages for stream in page.behind])
 
 
-async def retry(cluster: Cluster, reader: str, prefix: str, *, deadline: float | None = None) -> int:
-    """Lets all parked and failing jobs under a prefix run now, and returns their number. Deferred jobs stay."""
+@traced("pools.retry")
+async def retry(
+    cluster: Cluster, reader: str, prefix: str, *, deferred: bool = False, deadline: float | None = None
+) -> int:
+    """Lets all parked and failing jobs under a prefix run now, and returns their number.
+
+    deferred: also ends the waits of deferred jobs, so that a test can skip its timers.
+    """
+    if not isinstance(deferred, bool):  # "false" would fire every timer
+        raise TypeError(f"deferred must be True or False, not {deferred!r}")
     end, retried = until(deadline), set[str]()
-    states: list[_Listed] = ["parked", "failing"]
+    states: list[_Listed] = ["parked", "failing", "deferred"] if deferred else ["parked", "failing"]
     for state in states:
         async for page in _pages(cluster, reader, prefix, state, end):
             for stream in page.behind:
-                if stream.name not in retried and await _retry_failed(cluster, reader, stream, end):
-                    retried.add(stream.name)  # it may fail again before the second list
+                if stream.name not in retried and await _retry_listed(cluster, reader, stream, deferred, end):
+                    retried.add(stream.name)  # it may fail again before the next list
     return len(retried)
 
 
+@traced("pools.retry_stream", stream="stream")
 async def retry_stream(
     cluster: Cluster, reader: str, stream: str, from_: str, *, deadline: float | None = None
 ) -> None:
@@ -96,6 +108,7 @@ async def retry_stream(
     await cluster.send(lease_request(reader, stream, members, stream=stream, until=until(deadline)), no_content)
 
 
+@traced("pools.skip", stream="stream")
 async def skip(
     cluster: Cluster, reader: str, stream: str, from_: str, *, force: bool = False, deadline: float | None = None
 ) -> Skipped:
@@ -108,6 +121,7 @@ async def skip(
     return await cluster.send(request, _skipped)
 
 
+@traced("pools.forget")
 async def forget(cluster: Cluster, reader: str, prefix: str, *, deadline: float | None = None) -> None:
     """Makes the master stop reporting a pool that has no workers, until its next claim. Appends and positions stay."""
     request = Request("DELETE", f"/v1/pools/{path_of(reader)}", {"prefix": prefix}, until=until(deadline))
@@ -119,9 +133,9 @@ def lease_request(reader: str, name: str, members: Mapping[str, object], **polic
     return Request("POST", path, {}, {"Content-Type": JSON}, to_json(members), **policy)
 
 
-async def _retry_failed(cluster: Cluster, reader: str, stream: PoolStream, end: float) -> bool:
+async def _retry_listed(cluster: Cluster, reader: str, stream: PoolStream, deferred: bool, end: float) -> bool:
     """Returns False if the job has been done or deleted since the list."""
-    members = {"action": "retry", "from": stream.from_, "onlyFailed": True}
+    members = {"action": "retry", "from": stream.from_, "onlyFailed": not deferred}
     try:
         await cluster.send(lease_request(reader, stream.name, members, stream=stream.name, until=end), no_content)
     except ReplogError as error:

@@ -32,6 +32,7 @@ from ._producers import Key, Producer, producer_of_key
 from ._request import Request, TimeLimit
 from ._response import Response, is_framed
 from ._times import since_of
+from ._traces import traced, traced_write
 from ._writes import Content, append_write
 
 
@@ -60,6 +61,7 @@ _ROUNDS_FOR_EARLIER_TASKS = 4
 _MODULES_WITH_WRITES = {f"{__package__}.{module}" for module in ("_batches", "_clients", "_lifetimes", "_streams")}
 
 
+@traced("create", stream="name")
 async def create(
     cluster: Cluster,
     name: str,
@@ -81,6 +83,7 @@ async def create(
         await _create(cluster, name, content_type, settings, request)
 
 
+@traced("fork", stream="name")
 async def fork(
     cluster: Cluster,
     source: str,
@@ -180,7 +183,7 @@ def encode_all(values: Iterable[object], to_json: ToJson) -> Content:
     return Content(to_json(list(values)), JSON, True)
 
 
-async def append(
+async def _append(
     cluster: Cluster,
     name: str,
     content: Content,
@@ -188,12 +191,15 @@ async def append(
     key: Key | None,
     settings: StreamSettings | None,
     deadline: float | None,
+    traceparent: str | None = None,
 ) -> str:
     checked_at(at)
     require_type(settings, content.type)
     producer = None if key is None or key is False else producer_of_key(key, name)
     request = _request("POST", name, until(deadline), is_write=True)
     request.body, request.headers = content.body, {"Content-Type": content.type, "If-Match": at}
+    if traceparent:
+        request.headers["traceparent"] = traceparent
     async with turn(cluster, name, request):
         await await_producers(cluster, name, request.until)
         response = await _send_once(cluster, name, request, content, producer, settings)
@@ -201,6 +207,10 @@ async def append(
         # A duplicate gets the stream's end. A caller that went on from there would overlook the appends of others.
         return at if producer else await _offset_after_append(cluster, name, at, request.until)
     return _offset(response)
+
+
+append = traced_write("append", stream="name")(_append)
+append_all = traced_write("append_all", stream="name")(_append)
 
 
 async def append_batch(
@@ -237,6 +247,7 @@ async def ensure(cluster: Cluster, name: str, content_type: str, settings: Strea
                 raise conflict from None
 
 
+@traced("read", stream="name")
 async def read(
     cluster: Cluster,
     name: str,
@@ -273,6 +284,7 @@ async def read(
             return Page(name, values, bytes(data), offset, page.closed, skipped)
 
 
+@traced("cut", stream="name")
 async def cut(cluster: Cluster, name: str, offset: str, *, deadline: float | None = None) -> None:
     """Makes the stream forget everything before an offset."""
     path, headers = f"/v1/starts/{path_of(name)}", {"Content-Type": "text/plain"}
@@ -281,6 +293,7 @@ async def cut(cluster: Cluster, name: str, offset: str, *, deadline: float | Non
         await cluster.send(request, no_content)
 
 
+@traced("close_stream", stream="name")
 async def close_stream(cluster: Cluster, name: str, *, deadline: float | None = None) -> str:
     """Flushes the stream's producers, ends the stream for good, and returns its last offset. Its data stays.
 
@@ -293,6 +306,7 @@ async def close_stream(cluster: Cluster, name: str, *, deadline: float | None = 
         return await cluster.send(request, _offset)
 
 
+@traced("delete", stream="name")
 async def delete(cluster: Cluster, name: str, *, deadline: float | None = None) -> None:
     """Flushes the stream's producers, and deletes the stream if it exists.
 
@@ -373,6 +387,7 @@ async def _send_once(
     continuity: Continuity | None = None,
 ) -> Response:
     at, may_put, conflict = request.headers.get("If-Match"), settings is not None, None
+    of_span = request.headers.get("traceparent")
     if settings is not None:
         request.restate = partial(_state_creation, creation_of(settings, content.type), Call())
         request.restate(request)
@@ -384,13 +399,16 @@ async def _send_once(
             if continuity:
                 await continuity.before_append(producer)
             create = request.headers.get("Replog-Create")
-            request.write = append_write(name, content, at, create, producer) if may_share else None
+            traceparent = of_span if of_span and cluster.traceparents.are_taken() else None
+            request.write = append_write(name, content, at, create, producer, traceparent) if may_share else None
             numbers = {"Producer-Epoch": str(producer.epoch), "Producer-Seq": str(producer.number)}
             request.headers = {**request.headers, "Producer-Id": producer.id, **numbers}
             try:
                 response = await cluster.send(request, _with_offset)
                 break
             except ReplogError as error:
+                if traceparent and cluster.traceparents.note_refusal(error):
+                    continue
                 if may_share and refuses_call(error):
                     may_share = False
                 elif settings is None or request.is_in_doubt or not says(error, 404):

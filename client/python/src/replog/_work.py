@@ -24,6 +24,7 @@ from ._reports import Pause, Reporter
 from ._request import Request
 from ._response import Response
 from ._ticker import TICK, Ticker
+from ._traces import job_span
 from ._turnstile import Turnstile
 
 _CLAIM_WAIT_MS = 2000  # a drain waits for the open claim, so that it can release the page
@@ -210,9 +211,9 @@ class _Attempt:
             self._report.warn(f"the job is done, but its handler has then failed: {describe(failure)}", failure)
         return _nothing
 
-    async def _commit(self, writes: Writes, deadline: float | None) -> list[str]:
+    async def _commit(self, writes: Writes, deadline: float | None, traceparent: str | None) -> list[str]:
         position = Position(self._claimed["name"], self._worker.reader, self._claimed["from"], self._claimed["next"])
-        return await commit(self._cluster, writes, self._worker.encoder, deadline, guard=position)
+        return await commit(self._cluster, writes, self._worker.encoder, deadline, None, position, traceparent)
 
     async def _report_wait(self, wait: dict[str, object]) -> None:
         """Renews the lease meanwhile, because the master takes a wait only from a lease that runs."""
@@ -251,9 +252,10 @@ class _Attempt:
             await self._worker.turnstile.enter()
         self._end_of_time = time.monotonic() + (self._worker.time_limit or math.inf)
         try:
-            returned = await self._cluster.runtime.call(partial(self._worker.handler, job))
-            if inspect.isgenerator(returned) or inspect.isasyncgen(returned):  # through a wrapper
-                raise TypeError(_YIELDS)
+            with job_span(self._worker.reader, self._claimed):
+                returned = await self._cluster.runtime.call(partial(self._worker.handler, job))
+                if inspect.isgenerator(returned) or inspect.isasyncgen(returned):  # through a wrapper
+                    raise TypeError(_YIELDS)
         except Exception as error:
             return error
         except BaseException as error:

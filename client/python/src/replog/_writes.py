@@ -44,7 +44,9 @@ class Result:
             self.headers["content-type"], self.content = "application/problem+json", to_json(wire["problem"])
 
 
-def append_write(name: str, content: Content, at: str | None, create: str | None, producer: Producer) -> bytes | None:
+def append_write(
+    name: str, content: Content, at: str | None, create: str | None, producer: Producer, traceparent: str | None
+) -> bytes | None:
     """`create` is a JSON object."""
     if not 0 < len(content.body) <= MAX_BODY or len(name) > _MAX_TEXT:
         return None
@@ -60,6 +62,8 @@ def append_write(name: str, content: Content, at: str | None, create: str | None
         data += b',"at":"%b"' % at.encode()
     if create:
         data += b',"create":%b' % create.encode()
+    if traceparent:
+        data += b',"traceparent":"%b"' % traceparent.encode()
     members = _string(name), data, producer.id.encode(), producer.epoch, producer.number
     return b'{"stream":%b,%b,"producer":{"id":"%b","epoch":%d,"seq":%d}}' % members
 

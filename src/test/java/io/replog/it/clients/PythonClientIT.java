@@ -1,6 +1,5 @@
 package io.replog.it.clients;
 
-import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import io.replog.cli.access.SecurityFiles;
@@ -59,9 +58,7 @@ class PythonClientIT {
             "NODE_TOKEN", TOKEN,
             "NODE_CA_FILE", "" + authority,
             "NODE_JWT_SECRET", TestJwt.SECRET,
-            "PACKAGE_FROM_GIT", "" + PrintedPrograms.LIBRARIES.resolve("from-git"),
-            "PYTHON", "" + PrintedPrograms.LIBRARIES.resolve("venv/bin/python"),
-            "PYTHONDONTWRITEBYTECODE", "1");
+            "PACKAGE_FROM_GIT", "" + PrintedPrograms.LIBRARIES.resolve("from-git"));
   }
 
   static List<String> modules() throws IOException {
@@ -90,10 +87,6 @@ class PythonClientIT {
   private static void passes(String module, Map<String, String> variant) {
     Map<String, String> variables = new HashMap<>(environment);
     variables.putAll(variant);
-    Processes.Finished run =
-        processes.shell(variables, "exec \"$PYTHON\" client/python/tests " + module);
-
-    assertThat(run.exitCode()).as(run.err()).isZero();
-    assertThat(run.err()).containsPattern("Ran [1-9]\\d* tests? in").endsWith("\nOK\n");
+    PythonTests.pass(processes, module, variables);
   }
 }

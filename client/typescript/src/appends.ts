@@ -144,11 +144,12 @@ export class Appends {
     });
   }
 
-  async append(name: string, content: Content, options: CreatingOptions): Promise<string> {
+  async append(name: string, content: Content, options: CreatingOptions, traceparent: string | undefined): Promise<string> {
     const { key, create, signal } = options;
     const [at, keyId, creation] = [atOf(name, options), idOfKey(name, key), creationOf(name, create)];
     requireType(name, creation, content.type);
     return this.inTurn(name, signal, async (call) => {
+      if (traceparent) call.traceparent = traceparent;
       const { offset, isDuplicate } = await this.send(name, content, { at, keyId, creation }, call);
       // A duplicate gets the stream's end. A caller that went on from there would overlook the appends of others.
       if (at && isDuplicate && offset !== BEGINNING) return keyId ? at : this.#offsetAfterAppend(name, at, call.signal);
@@ -217,10 +218,17 @@ export class Appends {
 
   #post(name: string, content: Content, at: string | undefined, numbers: Numbers, call: Call, create?: Creation, mayShare = true): Promise<Stored> {
     const { id, epoch, number } = numbers;
-    const headers = { "Content-Type": content.type, "If-Match": at, "Producer-Id": id, "Producer-Epoch": `${epoch}`, "Producer-Seq": `${number}`, "Replog-Create": create && asciiOf(create) };
+    const headers = { "Content-Type": content.type, "If-Match": at, "Producer-Id": id, "Producer-Epoch": `${epoch}`, "Producer-Seq": `${number}`, "Replog-Create": create && asciiOf(create), traceparent: call.traceparent };
     const inDoubt = create && ((callAgeMs: number) => ({ headers: { ...headers, "Replog-Create": asciiOf({ ...create, callAgeMs }) } }));
-    const asShared = mayShare ? appendOf(name, content, at, numbers, create) : undefined;
-    return this.#cluster.send("POST", `/v1/stream/${pathOf(name)}`, { ...call, headers, body: content.body, asShared, inDoubt }, storedOf);
+    const { tracing } = this.#cluster;
+    const traceparent = tracing?.forWrite(call.traceparent);
+    const asShared = mayShare ? appendOf(name, content, at, numbers, create, traceparent) : undefined;
+    const stored = this.#cluster.send("POST", `/v1/stream/${pathOf(name)}`, { ...call, headers, body: content.body, asShared, inDoubt }, storedOf);
+    if (!traceparent) return stored;
+    return stored.catch((error: unknown) => {
+      if (!tracing?.noteRefusal(error)) throw error;
+      return this.#post(name, content, at, numbers, { ...call, isInDoubt: error instanceof OutcomeUnknownError }, create, mayShare);
+    });
   }
 
   /** A node of 0.13.0 refuses `call` in a shared request, and ignores the header Replog-Create. */

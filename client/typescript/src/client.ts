@@ -18,6 +18,7 @@ import { Pools } from "./pools.js";
 import { type Message, read, readMessages } from "./reads.js";
 import { Repetitions } from "./repetitions.js";
 import { type Time, sinceOf } from "./times.js";
+import { traced, tracedItems } from "./traces.js";
 import { JSON_TYPE, encode, encodeAll, kindOf } from "./values.js";
 import { type WatchOptions, Watcher } from "./watch.js";
 import { type WorkOptions, work } from "./work.js";
@@ -47,7 +48,7 @@ export class Client {
   #endOfGrace = Infinity;
 
   constructor(options: ClientOptions = {}) {
-    this.#cluster = new Cluster(known("the client", options, "urls", "url", "token", "patienceMs", "fetch", "shareRequests", "onWarning"));
+    this.#cluster = new Cluster(known("the client", options, "urls", "url", "token", "patienceMs", "fetch", "shareRequests", "onWarning", "openTelemetry"));
     this.#appends = new Appends(this.#cluster);
     this.pools = new Pools(this.#cluster);
   }
@@ -60,7 +61,7 @@ export class Client {
   /** Creates a stream, unless it exists with the same settings. */
   async create(name: string, options: CreateOptions = {}): Promise<void> {
     const creation = settingsOf(name, known("create", options, ...SETTINGS, "signal"));
-    await this.#appends.inTurn(name, options.signal, (call) => createStream(this.#cluster, name, creation, call));
+    await this.#inTurn("create", name, options.signal, (call) => createStream(this.#cluster, name, creation, call));
   }
 
   /**
@@ -71,7 +72,7 @@ export class Client {
    */
   async fork(source: string, name: string, options: ForkOptions = {}): Promise<string> {
     const [creation, at] = [settingsOf(name, known("fork", options, "at", "ttlMs", "signal")), atOf(name, options)];
-    return this.#appends.inTurn(name, options.signal, (call) => forkStream(this.#cluster, source, name, at, creation, call));
+    return this.#inTurn("fork", name, options.signal, (call) => forkStream(this.#cluster, source, name, at, creation, call));
   }
 
   /**
@@ -88,7 +89,8 @@ export class Client {
    */
   async append(name: string, value: unknown, options: CreatingOptions = {}): Promise<string> {
     known("append", options, "at", "key", "create", "contentType", "signal");
-    return this.#appends.append(name, encode(name, value, options.contentType ?? (options.create as StreamSettings | undefined)?.contentType ?? undefined), options);
+    const type = options.contentType ?? (options.create as StreamSettings | undefined)?.contentType ?? undefined;
+    return this.#traced("append", name, (traceparent) => this.#appends.append(name, encode(name, value, type), options, traceparent));
   }
 
   /**
@@ -97,7 +99,8 @@ export class Client {
    * One string, Uint8Array or Map in place of the values is a TypeError.
    */
   async appendAll(name: string, values: Iterable<unknown>, options: Omit<CreatingOptions, "contentType"> = {}): Promise<string> {
-    return this.#appends.append(name, encodeAll(name, values), known("appendAll", options, "at", "key", "create", "signal"));
+    known("appendAll", options, "at", "key", "create", "signal");
+    return this.#traced("append_all", name, (traceparent) => this.#appends.append(name, encodeAll(name, values), options, traceparent));
   }
 
   /**
@@ -111,7 +114,7 @@ export class Client {
    */
   async commit(writes: Iterable<Write>, options: CommitOptions = {}): Promise<string[]> {
     known("commit", options, "key", "signal");
-    return commit(this.#cluster, this.#appends, listOf(writes), options);
+    return this.#traced("commit", undefined, (traceparent) => commit(this.#cluster, this.#appends, listOf(writes), options, traceparent));
   }
 
   /** Returns a producer, which appends many values to one stream with few requests. Close it, or its last values may be lost. */
@@ -136,20 +139,21 @@ export class Client {
       [offset, options] = [BEGINNING, { ...options, ...(offset as CallOptions) }];
     }
     const { last, before, limit, since, signal } = known("read", options, "last", "before", "limit", "since", "signal");
-    if (last === undefined && before === undefined && limit === undefined) return read<T>(this.#cluster, name, offset as string, sinceOf(since), signal);
-    return readHistory<T>(this.#cluster, name, offset as string, options);
+    const isWhole = last === undefined && before === undefined && limit === undefined;
+    return this.#traced("read", name, () => (isWhole ? read<T>(this.#cluster, name, offset as string, sinceOf(since), signal) : readHistory<T>(this.#cluster, name, offset as string, options)));
   }
 
   /** Returns a stream's settings and its end. This does not count as a use, so it renews no TTL. */
   async info(name: string, options: CallOptions = {}): Promise<StreamDetails> {
-    return info(this.#cluster, name, signalOf("info", options));
+    return this.#traced("info", name, () => info(this.#cluster, name, signalOf("info", options)));
   }
 
   /** Yields all streams whose names begin with the prefix, sorted by name. */
   async *listStreams(prefix = "", options: CallOptions = {}): AsyncGenerator<StreamInfo, void> {
     if (typeof prefix === "object") throw new TypeError("the first argument of listStreams is the prefix");
     const signal = signalOf("listStreams", options);
-    for await (const streams of listPages(this.#cluster, { query: { prefix }, lane: "reads", signal })) yield* streams.map(infoOf);
+    const pages = listPages(this.#cluster, { query: { prefix }, lane: "reads", signal });
+    for await (const streams of tracedItems(this.#cluster.tracing, "list_streams", pages)) yield* streams.map(infoOf);
   }
 
   /**
@@ -179,19 +183,19 @@ export class Client {
    */
   async setLifetime(name: string, options: LifetimeOptions<Time>): Promise<void> {
     const [lifetime, at] = [lifetimeOf(name, known("setLifetime", options, "ttlMs", "expiresAt", "at", "signal")), atOf(name, options)];
-    await this.#appends.inTurn(name, options.signal, (call) => changeLifetime(this.#cluster, name, lifetime, at, call));
+    await this.#inTurn("set_lifetime", name, options.signal, (call) => changeLifetime(this.#cluster, name, lifetime, at, call));
   }
 
   /** Like {@link setLifetime}, but the stream no longer expires. */
   async keep(name: string, options: KeepOptions = {}): Promise<void> {
     const at = atOf(name, known("keep", options, "at", "signal"));
-    await this.#appends.inTurn(name, options.signal, (call) => changeLifetime(this.#cluster, name, {}, at, call));
+    await this.#inTurn("keep", name, options.signal, (call) => changeLifetime(this.#cluster, name, {}, at, call));
   }
 
   /** Makes the stream forget everything before an offset. */
   async cut(name: string, offset: string, options: CallOptions = {}): Promise<void> {
     const request = { headers: { "Content-Type": "text/plain" }, body: offset };
-    await this.#appends.inTurn(name, signalOf("cut", options), (call) => this.#cluster.send("PUT", `/v1/starts/${pathOf(name)}`, { ...call, ...request }, requireNoContent));
+    await this.#inTurn("cut", name, signalOf("cut", options), (call) => this.#cluster.send("PUT", `/v1/starts/${pathOf(name)}`, { ...call, ...request }, requireNoContent));
   }
 
   /**
@@ -202,7 +206,7 @@ export class Client {
    */
   async closeStream(name: string, options: CallOptions = {}): Promise<string> {
     const headers = { "Stream-Closed": "true" };
-    return this.#appends.atEnd(name, signalOf("closeStream", options), (call) => this.#cluster.send("POST", `/v1/stream/${pathOf(name)}`, { ...call, headers }, offsetOf));
+    return this.#atEnd("close_stream", name, signalOf("closeStream", options), (call) => this.#cluster.send("POST", `/v1/stream/${pathOf(name)}`, { ...call, headers }, offsetOf));
   }
 
   /**
@@ -214,7 +218,7 @@ export class Client {
     const path = `/v1/stream/${pathOf(name)}`;
     const provesAbsence = (error: unknown) => isRefusal(error, 404, 410);
     const isAbsent = ({ signal }: Call) => this.#cluster.send("GET", path, { query: { offset: NOW }, lane: "reads", signal }, () => false).catch(provesAbsence);
-    await this.#appends.atEnd(name, signalOf("delete", options), async (call) => {
+    await this.#atEnd("delete", name, signalOf("delete", options), async (call) => {
       try {
         await this.#cluster.send("DELETE", path, { ...call, isRepeatable: false }, requireNoContent);
       } catch (error) {
@@ -277,11 +281,13 @@ export class Client {
   async appendMessage(text: string, options: MessageOptions = {}): Promise<number> {
     const { w = "all", timeoutMs = 30_000, key, signal } = known("appendMessage", options, "w", "timeoutMs", "key", "signal");
     if (Number.isNaN(key)) throw new TypeError("a key must be a string, not NaN"); // JSON would make it null, and a repetition a new message
-    const call: Call = { headers: { "Content-Type": JSON_TYPE }, lane: "messages", isWrite: true, timeoutMs: timeoutMs + 20_000 };
     const repetitions = new Repetitions(this.#cluster, { message: text, w, timeoutMs, key: key ?? randomId() });
-    const { status, sequence } = await this.#cluster.limit(undefined, signal, (limited) => repetitions.send({ ...call, signal: limited }));
-    if (status === 202) throw new OutcomeUnknownError(`the master has message ${sequence}, but w=${w} was not met within ${timeoutMs} ms`);
-    return sequence;
+    return this.#traced("append_message", undefined, async (traceparent) => {
+      const call: Call = { headers: { "Content-Type": JSON_TYPE, traceparent }, lane: "messages", isWrite: true, timeoutMs: timeoutMs + 20_000 };
+      const { status, sequence } = await this.#cluster.limit(undefined, signal, (limited) => repetitions.send({ ...call, signal: limited }));
+      if (status === 202) throw new OutcomeUnknownError(`the master has message ${sequence}, but w=${w} was not met within ${timeoutMs} ms`);
+      return sequence;
+    });
   }
 
   /**
@@ -295,11 +301,23 @@ export class Client {
     options: CallOptions & { concern?: "local" | "majority" | "linearizable" } = {},
   ): AsyncGenerator<Message, void> {
     const { concern = "linearizable", signal } = known("readMessages", options, "concern", "signal");
-    for await (const page of readMessages(this.#cluster, start, concern, signal)) {
+    for await (const page of tracedItems(this.#cluster.tracing, "read_messages", readMessages(this.#cluster, start, concern, signal))) {
       for (const message of page) {
         signal?.throwIfAborted();
         yield message;
       }
     }
+  }
+
+  #traced<T>(operation: string, stream: string | undefined, call: (traceparent?: string) => Promise<T>): Promise<T> {
+    return traced(this.#cluster.tracing, operation, stream, call);
+  }
+
+  #inTurn<T>(operation: string, name: string, signal: AbortSignal | undefined, write: (call: Call) => Promise<T>): Promise<T> {
+    return this.#traced(operation, name, () => this.#appends.inTurn(name, signal, write));
+  }
+
+  #atEnd<T>(operation: string, name: string, signal: AbortSignal | undefined, write: (call: Call) => Promise<T>): Promise<T> {
+    return this.#traced(operation, name, () => this.#appends.atEnd(name, signal, write));
   }
 }

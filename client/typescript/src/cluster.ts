@@ -12,6 +12,7 @@ import { type Outage, Queue } from "./queue.js";
 import { Resends, type Write } from "./resends.js";
 import { type Seat, type SharedRequest, Sharing } from "./sharing.js";
 import { Tokens } from "./tokens.js";
+import { Tracing } from "./traces.js";
 import { type Bytes, JSON_TYPE } from "./values.js";
 import { onAbort, sleep, stopwatch, until } from "./waits.js";
 import { isWorkerd } from "./workerd.js";
@@ -24,6 +25,8 @@ export interface Call {
   body?: string | Bytes;
   /** The same request as a write of POST /v1/writes, if it may share a request with other calls. */
   asShared?: string;
+  /** Of the call's span. Only the requests that append send it. */
+  traceparent?: string;
   /** The stream that an error names. */
   stream?: string;
   /** Each lane has its own bound on open requests, because its kind may stall alone. Followers and workers have none, and never wait. */
@@ -119,6 +122,7 @@ export class Cluster {
   readonly warn: (text: string, cause?: unknown) => void;
   readonly tokens: Tokens;
   readonly patienceMs: number;
+  readonly tracing: Tracing | undefined;
   /** In the order in which the next call tries them. */
   #urls: string[];
   readonly #fetch: ClientOptions["fetch"];
@@ -141,6 +145,7 @@ export class Cluster {
     if (typeof shareRequests !== "boolean") throw new TypeError(`shareRequests must be true or false, not ${textOf(shareRequests)}`);
     this.#sharing = shareRequests ? new Sharing() : undefined;
     this.#fetch = options.fetch;
+    this.tracing = options.openTelemetry === undefined ? undefined : new Tracing(options.openTelemetry);
   }
 
   get url(): string {
@@ -334,7 +339,8 @@ export class Cluster {
     signal?.throwIfAborted();
     const headers = headersOf(request.headers, this.#membership.nameFor(url), token);
     const write = call.isWrite ? this.#resends.prepare(url, body, call.isRepeatable !== false) : undefined;
-    const response = this.#transmit({ method, url, target: request.path + queryOf(call.query), headers, body, silenceMs: timeoutMs, mostBytes, signal }, call, write);
+    const exchange = { method, url, target: request.path + queryOf(call.query), headers, body, silenceMs: timeoutMs, mostBytes, signal };
+    const response = this.tracing ? this.tracing.hide(() => this.#transmit(exchange, call, write)) : this.#transmit(exchange, call, write);
     let answer: Answer;
     try {
       answer = await response;

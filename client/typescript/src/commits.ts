@@ -9,7 +9,7 @@ import { type Answer, refusal } from "./outcomes.js";
 import { BEGINNING } from "./pages.js";
 import type { Numbers } from "./producer.js";
 import { type Content, JSON_TYPE, encode, encodeAll, idOfKey, isBytes, isJson, kindOf } from "./values.js";
-import { type Result, answerOf, dataOf, producerOf, resultsOf } from "./writes.js";
+import { type Result, answerOf, dataOf, producerOf, resultsOf, traceOf } from "./writes.js";
 
 export interface CommitOptions extends CallOptions {
   /** A later commit with the same key stores none of its writes. The stream of the first append remembers the key, as for an append. */
@@ -60,7 +60,7 @@ const REFUSED_ROUTE: Record<number, string | undefined> = {
 };
 
 /** The `guard` becomes the last write. The master refuses it in a repetition, so the commit then needs neither a producer nor a call. */
-export async function commit(cluster: Cluster, appends: Appends, writes: Write[], { key, signal }: CommitOptions, guard?: PositionWrite): Promise<string[]> {
+export async function commit(cluster: Cluster, appends: Appends, writes: Write[], { key, signal }: CommitOptions, traceparent: string | undefined, guard?: PositionWrite): Promise<string[]> {
   const parts = (guard ? [...writes, guard] : writes).map(partOf);
   if (parts.length === 0) throw new TypeError("a commit needs a write");
   const names = parts.map(({ members }) => members.stream);
@@ -75,16 +75,18 @@ export async function commit(cluster: Cluster, appends: Appends, writes: Write[]
     return { offsets: parts.map(({ members }, index) => results[index]?.offset || safeOffsetOf(members)), isDuplicate: repeated };
   };
   const post = async (call: Call, numbers?: Numbers, isInDoubt = false): Promise<Committed> => {
+    const trace = traceOf(cluster.tracing?.forWrite(traceparent));
     const bodyAt = (callAgeMs?: number) => {
       // Without a call, a new stream would take the repetition, although a consumer may have read and deleted the first one.
       const createOf = (part: Part) => (callId ? part.creation && { ...part.creation, call: callId, callAgeMs } : part === numbered && callAgeMs !== undefined ? undefined : part.creation);
-      return `{"atomic":true,"writes":[${parts.map((part) => jsonOf(part, createOf(part), part === numbered ? numbers : undefined)).join()}]}`;
+      return `{"atomic":true,"writes":[${parts.map((part) => jsonOf(part, createOf(part), part === numbered ? numbers : undefined, trace)).join()}]}`;
     };
     try {
       return await cluster.send("POST", "/v1/writes", { ...call, headers: HEADERS, body: bodyAt(), isInDoubt, inDoubt: (ageMs) => ({ body: bodyAt(ageMs) }) }, parse);
     } catch (error) {
       if (!(error instanceof ReplogError)) throw error;
       const failed = failedOf(error, names);
+      if (trace && cluster.tracing?.noteRefusal(error)) return post(call, numbers, error instanceof OutcomeUnknownError);
       if (callId && refusesCall(error)) {
         callId = undefined;
         return post(call, numbers, error instanceof OutcomeUnknownError);
@@ -146,8 +148,8 @@ function contentOf(stream: string, data: unknown, type: string | undefined): Con
   return content;
 }
 
-function jsonOf({ members, content }: Part, create: Creation | undefined, numbers: Numbers | undefined): string {
-  const rest = (create ? `,"create":${JSON.stringify(create)}` : "") + (content ? `,${dataOf(content)}` : "") + (numbers ? `,${producerOf(numbers)}` : "");
+function jsonOf({ members, content }: Part, create: Creation | undefined, numbers: Numbers | undefined, trace: string): string {
+  const rest = (create ? `,"create":${JSON.stringify(create)}` : "") + (content ? `,${dataOf(content)}${trace}` : "") + (numbers ? `,${producerOf(numbers)}` : "");
   return `${JSON.stringify(members).slice(0, -1)}${rest}}`;
 }
 

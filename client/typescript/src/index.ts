@@ -18,5 +18,5 @@ export type { Change, WatchOptions, Watcher } from "./watch.js";
 export type { Message } from "./reads.js";
 export type { CommitOptions, PositionWrite, StreamWrite, Write } from "./commits.js";
 export type { ClaimedJob, DeferOptions, Job } from "./jobs.js";
-export type { Pool, PoolStream, Pools, ShowOptions, SkipOptions, Skipped } from "./pools.js";
+export type { Pool, PoolStream, Pools, RetryOptions, ShowOptions, SkipOptions, Skipped } from "./pools.js";
 export type { WorkOptions } from "./work.js";

@@ -4,6 +4,7 @@ import { JobLostError, OutcomeUnknownError, ReplogError, hasStatus, named, textO
 import { type CallOptions, known, signalOf } from "./options.js";
 import type { Page } from "./pages.js";
 import { type Duration, type Time, endOfWait, millisecondsOf } from "./times.js";
+import { type Tracing, traced } from "./traces.js";
 
 /** A page that a worker has claimed. A handler that names its type, and calls `defer`, `park` or `finish`, needs {@link ClaimedJob}. */
 export interface Job<T = unknown> extends Page<T> {
@@ -48,7 +49,7 @@ export interface Action {
 }
 
 /** Commits the writes together with the job's position. */
-type Commit = (writes: Write[], signal?: AbortSignal) => Promise<string[]>;
+type Commit = (writes: Write[], signal: AbortSignal | undefined, traceparent: string | undefined) => Promise<string[]>;
 
 /** With these, the master refuses the position of a job that another worker has done, or whose stream is gone. */
 export const POSITION_CONFLICTS = [400, 404, 410, 412];
@@ -68,9 +69,11 @@ export class Verdict {
   /** The handler has ended. */
   isOver = false;
   readonly #commit: Commit;
+  readonly #tracing: Tracing | undefined;
 
-  constructor(commit: Commit) {
+  constructor(commit: Commit, tracing: Tracing | undefined) {
     this.#commit = commit;
+    this.#tracing = tracing;
   }
 
   /** Whether the end of the lease may be this worker's own doing. */
@@ -94,13 +97,14 @@ export class Verdict {
 
   async #finish(stream: string, writes: Iterable<Write>, options: CallOptions): Promise<string[]> {
     this.#requireOpen("finish");
-    const finishing = this.#commitAll(stream, listOf(writes), signalOf("finish", options));
+    const [all, signal] = [listOf(writes), signalOf("finish", options)];
+    const finishing = traced(this.#tracing, "finish", stream, (traceparent) => this.#commitAll(stream, all, signal, traceparent));
     return (this.finishing = finishing.finally(() => (this.finishing = undefined)));
   }
 
-  async #commitAll(stream: string, writes: Write[], signal?: AbortSignal): Promise<string[]> {
+  async #commitAll(stream: string, writes: Write[], signal?: AbortSignal, traceparent?: string): Promise<string[]> {
     try {
-      const offsets = await this.#commit(writes, signal);
+      const offsets = await this.#commit(writes, signal, traceparent);
       this.isDone = true;
       return offsets.slice(0, -1);
     } catch (error) {

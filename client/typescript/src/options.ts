@@ -1,5 +1,6 @@
 // The options of a client, and their defaults from the environment.
 import { type TokenSource, readToken } from "./tokens.js";
+import type { OpenTelemetry } from "./traces.js";
 
 export interface ClientOptions {
   /** The master and its standbys, or one address that reaches them. In a page, also a path. By default REPLOG_URL, or localhost:8080. */
@@ -26,12 +27,17 @@ export interface ClientOptions {
   fetch?: (url: string, init: RequestInit) => Promise<Response>;
   /**
    * With false, each write has a request of its own. By default, concurrent appends, creations and workers' positions share requests
-   * to /v1/writes, which a mock of /v1/stream misses, and which a tracer sees in only one of the calls.
+   * to /v1/writes, which a mock of /v1/stream misses.
    * With your own `fetch`, the default is false, because that function would run in the context of only one of the calls.
    */
   shareRequests?: boolean;
   /** Learns when an outage begins or its cause changes, when a job fails, and when a lease is lost; console.warn by default. */
   onWarning?: (text: string, cause?: unknown) => void;
+  /**
+   * The module from `import * as openTelemetry from "@opentelemetry/api"`. With it, each call is a span, and so is each job, which
+   * continues the trace of its first append. The tracers of fetch and undici then no longer report the client's requests.
+   */
+  openTelemetry?: OpenTelemetry;
 }
 
 export interface CallOptions {

@@ -49,6 +49,8 @@ export interface WirePage extends Problem {
   time?: string;
   attempt?: number;
   lease?: string;
+  /** In a claim, that of the first append. */
+  traceparent?: string;
 }
 
 export function pageOf<T>({ name, messages = [], base64, next, closed, skipped = 0, time }: WirePage): Page<T> {

@@ -174,7 +174,7 @@ export class SharedRequest<R> {
   #response: Promise<R> | undefined;
   #isAnswered = false;
 
-  /** Only the `send` of the first attempt runs, so a tracer sees the request in that call. */
+  /** Only the `send` of the first attempt runs. */
   join(write: string, send: (writes: string[], signal: AbortSignal) => Promise<R>): { index: number; response: Promise<R> } {
     this.#response ??= Promise.resolve().then(() => send(this.#writes, this.#end.signal)).finally(() => (this.#isAnswered = true));
     return { index: this.#writes.push(write) - 1, response: this.#response };

@@ -163,7 +163,8 @@ class Attempt<T> {
     this.reporter = new Reporter(worker, claimed, halt);
     this.#worker = worker;
     this.#claimed = claimed;
-    this.#verdict = new Verdict((writes, signal) => commit(cluster, appends, writes, { signal }, { stream: claimed.name, reader, from: claimed.from, position: claimed.next }));
+    const guard = { stream: claimed.name, reader, from: claimed.from, position: claimed.next };
+    this.#verdict = new Verdict((writes, signal, traceparent) => commit(cluster, appends, writes, { signal }, traceparent, guard), cluster.tracing);
     this.#nextRenewal = performance.now() + worker.leaseMs / 3;
     this.#success = new Promise((settle) => (this.#settle = settle));
     this.#earlierSuccess = earlier && earlier.#success;
@@ -249,12 +250,11 @@ class Attempt<T> {
   }
 
   async #handle(job: ClaimedJob<T>): Promise<{ cause: unknown } | undefined> {
-    const { handler, timeLimitMs = Infinity } = this.#worker;
+    const { cluster, reader, timeLimitMs = Infinity } = this.#worker;
     this.#phase = "handling";
     this.#deadline = performance.now() + timeLimitMs;
     try {
-      if (kindOf(await handler(job)).endsWith("Generator")) throw new TypeError(YIELDS); // through a wrapper
-      await this.#verdict.finishing; // the handler has not awaited it
+      await (cluster.tracing ? cluster.tracing.job(reader, this.#claimed, () => this.#callHandler(job)) : this.#callHandler(job));
       return undefined;
     } catch (cause) {
       await Promise.allSettled([this.#verdict.finishing]); // its caller gets its error
@@ -264,6 +264,12 @@ class Attempt<T> {
       if (this.#blockedMs >= this.#worker.leaseMs) this.#overrun();
       this.#verdict.isOver = true;
     }
+  }
+
+  async #callHandler(job: ClaimedJob<T>): Promise<void> {
+    const { handler } = this.#worker;
+    if (kindOf(await handler(job)).endsWith("Generator")) throw new TypeError(YIELDS); // through a wrapper
+    await this.#verdict.finishing; // the handler has not awaited it
   }
 
   #tick(): number {

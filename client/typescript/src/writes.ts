@@ -21,12 +21,17 @@ const PLAIN = /^[\w+./-]+(; ?[\w-]+=[\w-]+)?$/;
 const MEMBERS: Record<string, Exclude<keyof Result, "problem"> | undefined> = { "Stream-Next-Offset": "offset", "Replog-Receipt": "receipt", "Stream-Closed": "closed", "Retry-After": "retryAfter" };
 const NO_BODY = new Uint8Array();
 
-export function appendOf(stream: string, content: Content, at: string | undefined, numbers: Numbers, create: object | undefined): string | undefined {
+export function appendOf(stream: string, content: Content, at: string | undefined, numbers: Numbers, create: object | undefined, traceparent: string | undefined): string | undefined {
   const { body, type } = content;
   if (body.length === 0 || body.length > LONGEST_BODY || !PLAIN.test(type) || (at !== undefined && !PLAIN.test(at))) return undefined;
   const condition = at === undefined ? "" : `,"at":"${at}"`;
   const creation = create === undefined ? "" : `,"create":${JSON.stringify(create)}`;
-  return `{"stream":${JSON.stringify(stream)},${dataOf(content)}${condition}${creation},${producerOf(numbers)}}`;
+  return `{"stream":${JSON.stringify(stream)},${dataOf(content)}${condition}${creation}${traceOf(traceparent)},${producerOf(numbers)}}`;
+}
+
+/** Returns the member of a write that carries its trace, after a comma. */
+export function traceOf(traceparent: string | undefined): string {
+  return traceparent ? `,"traceparent":"${traceparent}"` : "";
 }
 
 /** Returns the member of a write that carries its numbers. */

@@ -136,6 +136,18 @@ test("a replay takes all pages, and leaves deferred and deleted jobs", async (t)
   await assert.rejects(pools.retry("r"), /TypeError: a pool is a reader and a prefix/);
 });
 
+test("a retry with deferred ends the waits under its prefix, and counts each job once", async (t) => {
+  const [names, other] = [await streamsOf(3), await streamOf(0)];
+  const prefix = names[0].slice(0, -1);
+  const counts = (under) => direct.pools.show("r", under).then(({ parked, deferred, streams }) => `${[parked, deferred, streams]}`);
+  await Promise.all(names.map((name, index) => direct.append(name, index)));
+  const workers = [prefix, other].map((under) => startWorker(t, under, (job) => (job.values[0] === 2 ? job.park("x") : job.defer({ delayMs: 900_000 }))));
+  await eventually(async () => (await counts(prefix)) === "1,2,0" && (await counts(other)) === "0,1,0");
+  await Promise.all(workers.map((worker) => worker.stop()));
+  assert.deepEqual([await direct.pools.retry("r", prefix, { deferred: true }), await counts(prefix), await counts(other)], [3, "0,0,3", "0,1,0"]);
+  await assert.rejects(direct.pools.retry("r", prefix, { deferred: "no" }), /TypeError: deferred must be true or false/);
+});
+
 test("a defer is repeated through an outage, while the lease is renewed", async (t) => {
   const [name, attempts] = [await streamOf("a"), []];
   let forwarded = 0;

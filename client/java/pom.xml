@@ -44,6 +44,12 @@
       <artifactId>jspecify</artifactId>
       <version>1.0.1</version>
     </dependency>
+    <dependency>
+      <groupId>io.opentelemetry</groupId>
+      <artifactId>opentelemetry-api</artifactId>
+      <version>1.69.1</version>
+      <optional>true</optional>
+    </dependency>
   </dependencies>
 
   <build>

@@ -5,6 +5,8 @@ open module replog.client {
   requires java.logging; // for tls.channel, which declares no modules
   requires transitive tools.jackson.core;
   requires static org.jspecify;
+  requires static io.opentelemetry.api;
+  requires static io.opentelemetry.context;
 
   exports io.replog.client;
   exports io.replog.json;

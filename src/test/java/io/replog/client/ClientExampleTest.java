@@ -1,5 +1,6 @@
 package io.replog.client;
 
+import static io.replog.it.harness.PrintedPrograms.replaced;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -33,16 +34,33 @@ class ClientExampleTest {
       Pattern.compile(
           "<artifactId>(.*?)</artifactId>\\s*<version>(.*?)</version>\\s*</dependency>");
 
+  private static final Pattern OPTIONAL =
+      Pattern.compile("<artifactId>(.*?)</artifactId>\\s*<version>(.*?)</version>\\s*<optional>");
+
+  /** Frameworks reflect on their beans, and so load the types of all members. */
+  private static final String REFLECTION =
+      "static { ReplogClient.class.getDeclaredMethods(); ReplogClient.class.getDeclaredFields(); }";
+
+  private static final String TRACED =
+      """
+      var client = new ReplogClient(URI.create(args[0]));
+      try (var _ = io.replog.client.ClientTracing.enable(client, io.opentelemetry.api.OpenTelemetry.noop())) {
+      """;
+
   /** Returns the dependencies of the client, which must have the same versions as the node's. */
-  private static String dependencies() throws IOException {
-    List<String> libraries =
-        List.of(System.getProperty("java.class.path").split(File.pathSeparator));
-    return DEPENDENCY
-        .matcher(Files.readString(Path.of("client/java/pom.xml")))
+  private static String dependencies(Pattern kind) throws IOException {
+    return kind.matcher(Files.readString(Path.of("client/java/pom.xml")))
         .results()
         .map(found -> "/" + found.group(1) + "-" + found.group(2) + ".jar")
-        .map(jar -> libraries.stream().filter(path -> path.endsWith(jar)).findFirst().orElse(jar))
+        .map(ClientExampleTest::library)
         .collect(Collectors.joining(File.pathSeparator));
+  }
+
+  private static String library(String part) {
+    return Stream.of(System.getProperty("java.class.path").split(File.pathSeparator))
+        .filter(path -> path.contains(part))
+        .findFirst()
+        .orElse(part);
   }
 
   private static String example() throws IOException {
@@ -62,9 +80,18 @@ class ClientExampleTest {
   }
 
   @Test
-  void theExampleRunsOnTheClassPathAndOnTheModulePath(@TempDir Path directory) throws Exception {
+  void theExampleRunsOnTheClassPathAndOnTheModulePathWithAndWithoutOpenTelemetry(
+      @TempDir Path directory) throws Exception {
     Path client = directory.resolve("client");
-    List<String> arguments = new ArrayList<>(List.of("-d", "" + client, "-p", dependencies()));
+    String required = dependencies(DEPENDENCY);
+    String optional =
+        String.join(
+            File.pathSeparator,
+            dependencies(OPTIONAL),
+            library("/opentelemetry-context-"),
+            library("/opentelemetry-common-"));
+    List<String> arguments =
+        new ArrayList<>(List.of("-d", "" + client, "-p", required + File.pathSeparator + optional));
     try (Stream<Path> files = Files.walk(Path.of("client/java/src/main"))) {
       files.map(Path::toString).filter(name -> name.endsWith(".java")).forEach(arguments::add);
     }
@@ -77,12 +104,30 @@ class ClientExampleTest {
         .filteredOn(name -> !exported.contains(name))
         .containsExactly("io.replog.text");
 
-    String libraries = client + File.pathSeparator + dependencies();
-    Path app = directory.resolve("app");
-    Path source = Files.writeString(directory.resolve("Example.java"), "package app;" + example());
+    String libraries = client + File.pathSeparator + required;
+    runOnBothPaths(
+        directory.resolve("plain"),
+        libraries,
+        "",
+        replaced(example(), "class Example {", "class Example {" + REFLECTION));
+    runOnBothPaths(
+        directory.resolve("traced"),
+        libraries + File.pathSeparator + optional,
+        "requires io.opentelemetry.api;",
+        replaced(
+            example(),
+            "try (ReplogClient client = new ReplogClient(URI.create(args[0]))) {",
+            TRACED));
+  }
+
+  private static void runOnBothPaths(Path directory, String libraries, String requires, String code)
+      throws Exception {
+    Path app = Files.createDirectories(directory.resolve("app"));
+    Path source = Files.writeString(directory.resolve("Example.java"), "package app;" + code);
     Path descriptor =
         Files.writeString(
-            directory.resolve("module-info.java"), "module app { requires replog.client; }");
+            directory.resolve("module-info.java"),
+            "module app { requires replog.client; " + requires + "}");
     compile(List.of("-d", "" + app, "-p", libraries, "" + source, "" + descriptor));
     run("-cp", app + File.pathSeparator + libraries, "app.Example");
     run("-p", app + File.pathSeparator + libraries, "--module=app/app.Example");

@@ -2,6 +2,8 @@ package io.replog.cli.pool;
 
 import static io.replog.cli.terminal.TerminalWriter.escapeLineFeeds;
 import static io.replog.client.NamedStream.BEGINNING;
+import static io.replog.client.Pools.Retried.FAILED;
+import static io.replog.client.Pools.Retried.FAILED_AND_DEFERRED;
 
 import io.replog.cli.stream.Readers;
 import io.replog.cli.terminal.CommandFailedException;
@@ -156,13 +158,16 @@ abstract class RepairCommand extends PoolSubcommand {
       name = "retry",
       description =
           "Lets parked and failing jobs run now. A parked job gets all its attempts back. A"
-              + " deferred job runs only if you name its stream.",
+              + " deferred job runs only if you name its stream, or with --deferred.",
       footer = {
         "",
         "With --output json, the document has 'reader', 'prefix' or 'stream', and the numbers"
             + " of streams that were 'changed' and that 'refused'."
       })
   static final class Retry extends RepairCommand implements Pools.RetryListener {
+    @Option(names = "--deferred", description = "Also end the waits of a prefix's deferred jobs.")
+    private boolean includesDeferred;
+
     @Override
     void repair(ReplogClient client) throws ClientException {
       Pools pools = client.pools();
@@ -177,7 +182,7 @@ abstract class RepairCommand extends PoolSubcommand {
       } else if (client.findStream(target, _ -> true) == null) {
         throw notFound();
       } else {
-        pools.retryAll(reader, target, this);
+        pools.retryAll(reader, target, includesDeferred ? FAILED_AND_DEFERRED : FAILED, this);
       }
     }
 
@@ -234,7 +239,11 @@ abstract class RepairCommand extends PoolSubcommand {
       return changedStreams == 0
           ? "Changed nothing: %s has no %s job in %s."
               .formatted(
-                  reader, isPrefix() ? "paused or parked" : "paused, deferred or parked", target)
+                  reader,
+                  isPrefix() && !includesDeferred
+                      ? "paused or parked"
+                      : "paused, deferred or parked",
+                  target)
           : "Ended the wait of %s in %s."
               .formatted(reader, PoolText.count(changedStreams, "stream"));
     }

@@ -103,6 +103,25 @@ class PoolCommandTest {
   }
 
   @Test
+  void aRetryOfAPrefixEndsDeferralsOnlyOnRequest() {
+    String pool = "/v1/pools/r?prefix=o%2F&state=";
+    String deferred = FAILING.replace("\"state\":\"failing\"", "\"state\":\"deferred\"");
+    hasPools(FAILING)
+        .answersTo("/v1/streams", 200, JSON, streams("o/7"))
+        .answersTo(pool + "deferred", 200, JSON, deferred)
+        .answersTo(pool + "failing", 200, JSON, deferred)
+        .answersTo(pool + "parked", 200, JSON, "{\"reader\":\"r\"}")
+        .answersTo("/v1/leases/r/o/7", 204, JSON, "");
+
+    assertThat(replog(0, "pool retry o/ --reader r")).contains("no paused or parked job");
+    assertThat(replog(0, "pool retry o/ --reader r --deferred")).contains("wait of r in 1 stream");
+    assertThat(node.requests())
+        .filteredOn(request -> request.line().startsWith("POST"))
+        .map(StubNode.Request::body)
+        .containsExactly("{\"action\":\"retry\",\"from\":\"-1\"}");
+  }
+
+  @Test
   void statusNamesParkedAndDroppedWorkButNoDeferredJob() {
     String pool = "{\"reader\":\"r\",\"prefix\":\"o\",\"deferred\":9,\"parked\":%d,\"dropped\":%d}";
     hasPools(pool.formatted(0, 0));

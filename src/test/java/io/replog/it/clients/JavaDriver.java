@@ -61,7 +61,7 @@ final class JavaDriver {
   private String answer(Json call) {
     try {
       return Json.object(Map.of("id", call.number("id"), "result", serve(call, call.list("args"))));
-    } catch (Exception e) {
+    } catch (Exception | Error e) { // without an answer, the test would only time out
       var error = Map.of("name", nameOf(e), "text", e.toString());
       return Json.object(Map.of("id", call.number("id"), "error", error));
     }

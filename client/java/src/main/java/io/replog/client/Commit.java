@@ -20,6 +20,7 @@ final class Commit {
   private static final String UNKNOWN_CALL = "unknown member \"call\"";
 
   private final List<Write> writes;
+  private final @Nullable String traceparent;
   private final WriteCall call;
 
   /** The index of the append that has the key or the producer, or -1. */
@@ -29,7 +30,7 @@ final class Commit {
 
   private record Result(List<String> offsets, boolean isRepeated) {}
 
-  private Commit(Retries retries, List<Write> writes, @Nullable String key, boolean isFinish) {
+  private Commit(Retries retries, List<Write> writes, @Nullable String key, boolean isFinish, @Nullable String traceparent) {
     if (writes.isEmpty()) {
       throw new IllegalArgumentException("a commit needs at least one write");
     }
@@ -39,6 +40,7 @@ final class Commit {
       throw new IllegalArgumentException("a commit with a key needs an append, to keep the key");
     }
     this.namesCall = !isFinish;
+    this.traceparent = traceparent;
     var stream = new NamedStream(retries, this.writes.get(Math.max(0, numbered)).stream());
     boolean isRemembered = numbered >= 0 || (namesCall && writes.stream().anyMatch(Write::creates));
     this.call =
@@ -49,12 +51,12 @@ final class Commit {
   /** Returns an offset for each write. */
   static List<String> run(Retries retries, List<Write> writes, @Nullable String key)
       throws ClientException {
-    return new Commit(retries, writes, key, false).run();
+    return retries.spans().call("commit", null, traceparent -> new Commit(retries, writes, key, false, traceparent).run());
   }
 
   /** Like {@link #run}, for writes with a job's position, which refuses each repetition. */
-  static List<String> finish(Retries retries, List<Write> writes) throws ClientException {
-    return new Commit(retries, writes, null, true).run();
+  static List<String> finish(Retries retries, List<Write> writes, @Nullable String traceparent) throws ClientException {
+    return new Commit(retries, writes, null, true, traceparent).run();
   }
 
   /** A key goes to the first append. A producer prefers a stream that exists, and so knows it. */
@@ -85,10 +87,14 @@ final class Commit {
   }
 
   private Result attempt(Transport node) throws ClientException {
+    boolean isTraced = traceparent != null && node.traceSupport().isAssumed();
     Response response =
-        node.send(Request.ofJson("POST", "/v1/writes", body()), NamedStream.TIMEOUT);
+        node.send(Request.ofJson("POST", "/v1/writes", body(isTraced)), NamedStream.TIMEOUT);
     if (response.status() != 200) {
       ClientException error = node.errorFrom(response);
+      if (isTraced && node.traceSupport().learnsRefusalFrom(error)) {
+        return attempt(node);
+      }
       if (namesCall && error.status() == 400 && ("" + error).contains(UNKNOWN_CALL)) {
         namesCall = false;
         return attempt(node);
@@ -111,7 +117,7 @@ final class Commit {
     return new Result(List.copyOf(offsets), answer.isTrue("repeated"));
   }
 
-  private String body() {
+  private String body(boolean isTraced) {
     return Json.write(
         out -> {
           out.writeBooleanProperty("atomic", true);
@@ -121,6 +127,9 @@ final class Commit {
             write.writeMembers(out.writeStartObject());
             if (i == numbered) {
               requireNonNull(call.numbers()).write(out);
+            }
+            if (isTraced && write.isAppend()) {
+              out.writeStringProperty(Spans.TRACEPARENT, traceparent);
             }
             // without the call's id, a new stream would take the commit a second time
             if (write.creates() && (namesCall || i != numbered || !call.isInDoubt())) {

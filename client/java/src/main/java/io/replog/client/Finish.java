@@ -27,7 +27,10 @@ final class Finish {
     if (!OF_HANDLER.isBound() || !OF_HANDLER.get().claim.equals(claim)) {
       throw new IllegalStateException("only its handler's thread can finish a job");
     }
-    return OF_HANDLER.get().commit(effects);
+    Finish own = OF_HANDLER.get();
+    return own.retries
+        .spans()
+        .call("finish", claim.stream(), traceparent -> own.commit(effects, traceparent));
   }
 
   /** Returns whether the end of the lease is, or may be, the handler's own doing. */
@@ -45,7 +48,8 @@ final class Finish {
     return conflict;
   }
 
-  private List<String> commit(List<Write> effects) throws ClientException {
+  private List<String> commit(List<Write> effects, @Nullable String traceparent)
+      throws ClientException {
     if (isSentOrDone) {
       throw new IllegalStateException("the job is finished already");
     }
@@ -53,7 +57,7 @@ final class Finish {
     writes.add(Write.position(claim.stream(), reader, claim.from(), claim.page().nextOffset()));
     isSentOrDone = true;
     try {
-      return Commit.finish(retries, writes).subList(0, effects.size());
+      return Commit.finish(retries, writes, traceparent).subList(0, effects.size());
     } catch (ClientException e) {
       isInDoubt |= e.isOutcomeUnknown();
       if (isInDoubt && hasLostPosition(e.isOutcomeUnknown() ? e.getCause() : e, effects.size())) {

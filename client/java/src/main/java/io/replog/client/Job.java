@@ -175,7 +175,8 @@ final class Job {
                 NANOSECONDS);
     try {
       return requireNonNull(
-          ScopedValue.where(Finish.OF_HANDLER, finish).call(() -> handler.handle(claim)));
+          ScopedValue.where(Finish.OF_HANDLER, finish)
+              .call(() -> retries.spans().job(reader, claim, lease.traceparent(), handler)));
     } catch (Wait wait) {
       if (finish.isSentOrDone()) {
         throw new IllegalStateException("a Wait cannot follow finish", wait);
@@ -242,6 +243,7 @@ final class Job {
   private void store(Claim claim, Lease lease) throws ClientException {
     try {
       new NamedStream(retries, claim.stream())
+          .untraced()
           .move(reader, claim.from(), claim.page().nextOffset());
     } catch (ClientException e) {
       String text = "the position was not stored: " + textOf(e);

@@ -46,6 +46,7 @@ final class KeyedAppend {
 
   private boolean isKeyForgotten;
   private boolean givesUp;
+  private @Nullable String traceparent;
 
   /** When the caller's timeout began. */
   private long beganNanos;
@@ -72,6 +73,11 @@ final class KeyedAppend {
   /** Lets the append fail if the whole cluster stays silent, so that a producer can close. */
   KeyedAppend givingUp() {
     givesUp = append.timeout() == null;
+    return this;
+  }
+
+  KeyedAppend tracedAs(@Nullable String other) {
+    traceparent = other;
     return this;
   }
 
@@ -155,7 +161,7 @@ final class KeyedAppend {
           retries
               .watch(node, mayRenew)
               .givingUp(givesUp)
-              .send(at -> client.appendOnce(at, request, limit));
+              .send(at -> client.appendOnce(at, request, traceparent, limit));
       client.onEpoch(answer.epoch());
       PendingEntry named = onNamed(answer.firstSequence(), answer.epoch());
       if (named != null) {

@@ -22,6 +22,7 @@ final class Lease {
   private final String stream;
   private final String id;
   private final long attempt;
+  private final @Nullable String traceparent;
 
   Lease(Retries retries, String reader, JsonPage claimed) {
     this.retries = retries;
@@ -29,6 +30,7 @@ final class Lease {
     this.stream = claimed.name();
     this.id = requireNonNull(claimed.lease());
     this.attempt = requireNonNullElse(claimed.head().number("attempt"), 1L);
+    this.traceparent = claimed.head().text(Spans.TRACEPARENT);
   }
 
   static Request request(String reader, String stream, JsonValues.Content members) {
@@ -42,6 +44,11 @@ final class Lease {
 
   long attempt() {
     return attempt;
+  }
+
+  /** Returns that of the page's first append, or null. */
+  @Nullable String traceparent() {
+    return traceparent;
   }
 
   /** Returns false if the lease has ended. */

@@ -60,6 +60,11 @@ public final class LogReader {
   /** See {@link ReplogClient#read(Read, Instant, Consumer)}. */
   public void read(Read wanted, @Nullable Instant since, Consumer<LogRecord> each)
       throws ClientException {
+    retries.spans().run("read_messages", null, () -> readAll(wanted, since, each));
+  }
+
+  private void readAll(Read wanted, @Nullable Instant since, Consumer<LogRecord> each)
+      throws ClientException {
     Read[] rest = {wanted};
     String concern = wanted.concernAt(since);
     Retries.Call call = retries.call(Kind.READ);
@@ -95,6 +100,10 @@ public final class LogReader {
   }
 
   private void copy(String path, PrintWriter out) throws ClientException {
+    retries.spans().run("read_messages", null, () -> copyBody(path, out));
+  }
+
+  private void copyBody(String path, PrintWriter out) throws ClientException {
     record Opened(Transport node, Response response) {}
     Opened opened =
         retries.send(Kind.READ, node -> new Opened(node, node.get(path, "application/json")));
@@ -124,14 +133,14 @@ public final class LogReader {
   /** See {@link ReplogClient#startOfLast}. */
   public long startOfLast(long count, @Nullable String concern) throws ClientException {
     String path = pathOfLast(count, 1, concern);
-    return retries.send(
-        Kind.READ,
+    Retries.Attempt<Long> attempt =
         node -> {
           try (RecordStream records = RecordStream.lines(node, path)) {
             LogRecord first = records.nextLine();
             return first == null ? 0L : first.sequence();
           }
-        });
+        };
+    return retries.spans().call("start_of_last", null, _ -> retries.send(Kind.READ, attempt));
   }
 
   private String pathOfLast(long count, long limit, @Nullable String concern) {

@@ -45,7 +45,7 @@ public final class NamedStream {
   static final int MAX_PAGE_BYTES = 16 << 20;
 
   private final Retries retries;
-
+  private final boolean isTraced;
   private final String plainName;
   private final String name;
   private final String path;
@@ -189,8 +189,12 @@ public final class NamedStream {
   record Stored(String offset, String receipt) {}
 
   NamedStream(Retries retries, String name) {
-    this.retries = retries;
+    this(retries, name, true);
+  }
 
+  private NamedStream(Retries retries, String name, boolean isTraced) {
+    this.retries = retries;
+    this.isTraced = isTraced;
     this.plainName = name;
     this.name = encodeName(name);
     this.path = "/v1/stream/" + this.name;
@@ -224,9 +228,13 @@ public final class NamedStream {
   /** Combines {@link #create(String, Duration, boolean)} and {@link #create(String, Caps)}. */
   public void create(String contentType, @Nullable Duration ttl, boolean agesWithLog, Caps caps)
       throws ClientException {
-    if (!put(contentType, new Settings(ttl, caps), agesWithLog)) {
-      throw withoutCaps();
-    }
+    run(
+        "create",
+        () -> {
+          if (!put(contentType, new Settings(ttl, caps), agesWithLog)) {
+            throw withoutCaps();
+          }
+        });
   }
 
   /** Creates the stream, and returns whether it has got its caps. */
@@ -287,7 +295,7 @@ public final class NamedStream {
     String[] headers = {
       "Stream-Forked-From", path, "Stream-Fork-Offset", offset, "Stream-TTL", seconds(ttl)
     };
-    fork.send(Kind.REPEATABLE_WRITE, "PUT", fork.path, NO_BODY, headers);
+    run("fork", () -> fork.send(Kind.REPEATABLE_WRITE, "PUT", fork.path, NO_BODY, headers));
     return fork;
   }
 
@@ -298,7 +306,7 @@ public final class NamedStream {
    * <p>The call never repeats such a request, because that could undo somebody's later change.
    */
   public void setLifetime(Lifetime lifetime) throws ClientException {
-    new LifetimeChange(this, lifetime, "").run(retries);
+    run("set_lifetime", () -> new LifetimeChange(untraced(), lifetime, "").run(retries));
   }
 
   /**
@@ -307,7 +315,9 @@ public final class NamedStream {
    * @throws ProblemException with status 412 if it ends elsewhere
    */
   public void setLifetimeAt(String offset, Lifetime lifetime) throws ClientException {
-    new LifetimeChange(this, lifetime, checkOffset(offset)).run(retries);
+    run(
+        "set_lifetime",
+        () -> new LifetimeChange(untraced(), lifetime, checkOffset(offset)).run(retries));
   }
 
   /**
@@ -316,24 +326,22 @@ public final class NamedStream {
    * @throws ProblemException with status 400 for a wrong offset; 409 unless compaction is on
    */
   public void cut(String offset) throws ClientException {
-    send(
-        Kind.REPEATABLE_WRITE,
-        "PUT",
-        "/v1/starts/" + name,
-        offset.getBytes(UTF_8),
-        TYPE,
-        "text/plain");
+    byte[] body = offset.getBytes(UTF_8);
+    run(
+        "cut",
+        () -> send(Kind.REPEATABLE_WRITE, "PUT", "/v1/starts/" + name, body, TYPE, "text/plain"));
   }
 
   public Metadata metadata() throws ClientException {
     // unlike HEAD, this request gets errors with their cause
-    StreamPage end = send(Kind.READ, "GET", path + "?offset=now", NO_BODY).page;
+    StreamPage end =
+        call("metadata", _ -> send(Kind.READ, "GET", path + "?offset=now", NO_BODY).page);
     return new Metadata(end.contentType(), end.nextOffset(), end.closed());
   }
 
   /** Like {@link #metadata}, with the lifetime and the caps. It does not renew a TTL. */
   public StreamInfo info() throws ClientException {
-    return retries.send(Kind.READ, node -> StreamInfo.of(this, node));
+    return call("info", _ -> retries.send(Kind.READ, node -> StreamInfo.of(this, node)));
   }
 
   /** Returns the reads that page backwards or forwards, and tell the offset of each append. */
@@ -370,7 +378,10 @@ public final class NamedStream {
    */
   public String appendWith(AppendOptions options, String contentType, byte[] data)
       throws ClientException {
-    return new StreamAppend(retries, this, options, contentType, data).run();
+    return call(
+        "append",
+        traceparent ->
+            new StreamAppend(retries, this, options, contentType, data, traceparent).run());
   }
 
   /**
@@ -392,21 +403,24 @@ public final class NamedStream {
 
   /** Like {@link #producer(String)}, with another size of the buffer. */
   public Producer<byte[], String> producer(String contentType, long bufferBytes) {
-    return Producer.start(retries.client(), new StreamBatches(this, contentType), bufferBytes);
+    return Producer.start(
+        retries.client(), new StreamBatches(untraced(), contentType), bufferBytes);
   }
 
   /** Ends the stream for good, and returns its last offset. Its data stays readable. */
   public String closeStream() throws ClientException {
-    return send(Kind.REPEATABLE_WRITE, "POST", path, NO_BODY, CLOSED, "true").page.nextOffset();
+    return call(
+        "close_stream",
+        _ -> send(Kind.REPEATABLE_WRITE, "POST", path, NO_BODY, CLOSED, "true").page.nextOffset());
   }
 
   public void delete() throws ClientException {
-    send(Kind.SINGLE_WRITE, "DELETE", path, NO_BODY);
+    run("delete", () -> send(Kind.SINGLE_WRITE, "DELETE", path, NO_BODY));
   }
 
   /** Passes the data after an offset to the consumer, and returns the offset of the end. */
   public String read(String offset, Consumer<StreamPage> each) throws ClientException {
-    return pages("offset=" + encode(offset), false, page -> pass(page, each));
+    return readFrom("offset=" + encode(offset), each);
   }
 
   /**
@@ -415,12 +429,12 @@ public final class NamedStream {
    * @throws ProblemException with status 410 if the append there is gone
    */
   public StreamPage pageAt(String offset) throws ClientException {
-    return page("offset=" + encode(offset), null).page;
+    return call("read", _ -> page("offset=" + encode(offset), null).page);
   }
 
   /** Like {@link #read}, from the last appends on. The batch of a producer is one append. */
   public String readLast(long appends, Consumer<StreamPage> each) throws ClientException {
-    return pages("last=" + appends, false, page -> pass(page, each));
+    return readFrom("last=" + appends, each);
   }
 
   /**
@@ -428,7 +442,7 @@ public final class NamedStream {
    * node of 0.13.0 passes all.
    */
   public String readSince(Instant time, Consumer<StreamPage> each) throws ClientException {
-    return pages(Times.sinceParameter(time), false, page -> pass(page, each));
+    return readFrom(Times.sinceParameter(time), each);
   }
 
   /**
@@ -452,13 +466,14 @@ public final class NamedStream {
    * @throws ProblemException with status 412 if somebody else has moved this reader
    */
   public void work(String reader, Predicate<StreamPage> handler) throws ClientException {
-    String[] stored = {position(reader)};
+    NamedStream plain = untraced();
+    String[] stored = {plain.position(reader)};
     pages(
         "offset=" + encode(stored[0]),
         true,
         page -> {
           boolean goesOn = handler.test(page);
-          move(reader, stored[0], page.nextOffset());
+          plain.move(reader, stored[0], page.nextOffset());
           stored[0] = page.nextOffset();
           return goesOn;
         });
@@ -466,15 +481,17 @@ public final class NamedStream {
 
   /** Returns the stored position of a reader, {@link #BEGINNING} for a new one. */
   public String position(String reader) throws ClientException {
-    return retries.send(Kind.READ, node -> position(node, reader));
+    return call("position", _ -> retries.send(Kind.READ, node -> position(node, reader)));
   }
 
   public void storePosition(String reader, String offset) throws ClientException {
-    retries.send(Kind.REPEATABLE_WRITE, node -> storeOnce(node, reader, "", offset));
+    run(
+        "store_position",
+        () -> retries.send(Kind.REPEATABLE_WRITE, node -> storeOnce(node, reader, "", offset)));
   }
 
   public void forgetPosition(String reader) throws ClientException {
-    send(Kind.REPEATABLE_WRITE, "DELETE", path(reader), NO_BODY);
+    run("forget_position", () -> send(Kind.REPEATABLE_WRITE, "DELETE", path(reader), NO_BODY));
   }
 
   /**
@@ -497,7 +514,7 @@ public final class NamedStream {
                 retries
                     .watch(node, false)
                     .ofStream(path)
-                    .send(same -> postAs(same, numbers, contentType, "", "", data));
+                    .send(same -> postAs(same, numbers, contentType, data));
             expected[0] = seq == 0 ? "" : head.header("Producer-Expected-Seq");
             Answer answer = answer(node, head);
             if (head.status() == 204 && !call.isInDoubt()) {
@@ -593,32 +610,18 @@ public final class NamedStream {
   }
 
   /**
-   * @param at empty for no condition
-   * @param create the JSON of the header {@code Replog-Create}, or empty
+   * @param headers further names and values. A header with an empty value is left out
    */
   Response postAs(
-      Transport node,
-      WriteCall.Numbers producer,
-      String type,
-      String at,
-      String create,
-      byte[] data)
+      Transport node, WriteCall.Numbers producer, String type, byte[] data, String... headers)
       throws ClientException {
-    String[] headers = {
-      TYPE,
-      type,
-      "If-Match",
-      at,
-      "Replog-Create",
-      create,
-      "Producer-Id",
-      producer.id(),
-      "Producer-Epoch",
-      Long.toString(producer.epoch()),
-      "Producer-Seq",
-      Long.toString(producer.seq())
-    };
-    return request(node, "POST", path, data, headers);
+    Request request =
+        requestOf("POST", path, data, headers)
+            .header(TYPE, type)
+            .header("Producer-Id", producer.id())
+            .header("Producer-Epoch", Long.toString(producer.epoch()))
+            .header("Producer-Seq", Long.toString(producer.seq()));
+    return node.send(request, TIMEOUT);
   }
 
   static String producerOf(String key) {
@@ -634,9 +637,13 @@ public final class NamedStream {
     boolean goesOnAfter(StreamPage page) throws ClientException;
   }
 
-  private static boolean pass(StreamPage page, Consumer<StreamPage> each) {
-    each.accept(page);
-    return true;
+  private String readFrom(String start, Consumer<StreamPage> each) throws ClientException {
+    PageHandler all =
+        page -> {
+          each.accept(page);
+          return true;
+        };
+    return call("read", _ -> pages(start, false, all));
   }
 
   private String pages(String start, boolean isLive, PageHandler handler) throws ClientException {
@@ -688,6 +695,10 @@ public final class NamedStream {
    *     if the stream was deleted
    */
   public void move(String reader, String from, String to) throws ClientException {
+    run("store_position", () -> replacePosition(reader, from, to));
+  }
+
+  private void replacePosition(String reader, String from, String to) throws ClientException {
     Retries.Call call = retries.call(Kind.REPEATABLE_WRITE);
     // as a result, a conflict keeps its status also after a lost answer
     Optional<ProblemException> conflict =
@@ -715,6 +726,25 @@ public final class NamedStream {
   /** Returns whether {@link #move} has failed because the reader or the stream has changed. */
   static boolean isConflict(ProblemException failure) {
     return Set.of(400, 404, 410, 412).contains(failure.status());
+  }
+
+  /** Returns this stream without spans, for the requests that are part of other work. */
+  NamedStream untraced() {
+    return new NamedStream(retries, plainName, false);
+  }
+
+  /** Runs a call on this stream in a span. */
+  <T> T call(String operation, Spans.Call<T> call) throws ClientException {
+    return spans().call(operation, plainName, call);
+  }
+
+  /** Like {@link #call}, without a result. */
+  void run(String operation, Spans.Action action) throws ClientException {
+    spans().run(operation, plainName, action);
+  }
+
+  private Spans spans() {
+    return isTraced ? retries.spans() : Spans.NONE;
   }
 
   String name() {
@@ -748,11 +778,15 @@ public final class NamedStream {
   private static Response request(
       Transport node, String method, String target, byte[] body, String... headers)
       throws ClientException {
+    return node.send(requestOf(method, target, body, headers), TIMEOUT);
+  }
+
+  private static Request requestOf(String method, String target, byte[] body, String... headers) {
     Request request = new Request(method, target, "*/*").body(List.of(body));
     for (int i = 0; i < headers.length; i += 2) {
       request.header(headers[i], headers[i + 1]);
     }
-    return node.send(request, TIMEOUT);
+    return request;
   }
 
   /** Reads the response to a request for this stream, or throws its error. */

@@ -24,6 +24,14 @@ public final class Pools {
     PARKED
   }
 
+  /** The jobs that {@link #retryAll} lets run now. */
+  public enum Retried {
+    /** The paused and the parked jobs. */
+    FAILED,
+    /** The deferred jobs too, so that a test need not wait for its timers. */
+    FAILED_AND_DEFERRED
+  }
+
   /** Learns what {@link #retryAll} does with each stream. */
   public interface RetryListener {
     void onRetried(String stream);
@@ -64,7 +72,9 @@ public final class Pools {
 
   /** Returns the pools from which workers have claimed at the present master. */
   public Answer<List<Pool>> list() throws ClientException {
-    return retries.send(
+    return send(
+        "pools.list",
+        null,
         Kind.READ,
         node ->
             node.get(
@@ -77,7 +87,9 @@ public final class Pools {
 
   /** Returns up to 100 readers whose work may wait, from the first 5000 streams. */
   public List<Unclaimed> unclaimed() throws ClientException {
-    return retries.send(
+    return send(
+        "pools.unclaimed",
+        null,
         Kind.READ,
         node ->
             node.get(
@@ -92,7 +104,9 @@ public final class Pools {
    * @throws ProblemException with status 409 while the pool has workers
    */
   public void forget(String reader, String prefix) throws ClientException {
-    retries.send(
+    send(
+        "pools.forget",
+        null,
         Kind.READ, // it writes no entry
         node -> node.body(node.expect(204, Request.of("DELETE", path(reader, prefix)))));
   }
@@ -104,7 +118,7 @@ public final class Pools {
 
   /** Returns the backlog of any reader and prefix, also if no worker has ever run. */
   public Answer<Pool> show(String reader, String prefix) throws ClientException {
-    return get(path(reader, prefix));
+    return retries.spans().call("pools.show", null, _ -> get(path(reader, prefix)));
   }
 
   /**
@@ -114,6 +128,11 @@ public final class Pools {
    * @param after null for the first page, and then {@link Pool#next} until that is null
    */
   public Answer<Pool> show(String reader, String prefix, State state, @Nullable String after)
+      throws ClientException {
+    return retries.spans().call("pools.show", null, _ -> page(reader, prefix, state, after));
+  }
+
+  private Answer<Pool> page(String reader, String prefix, State state, @Nullable String after)
       throws ClientException {
     return get(
         path(reader, prefix)
@@ -139,7 +158,7 @@ public final class Pools {
    * @throws ProblemException with status 412 if the position is no longer {@code from}
    */
   public void retry(String reader, String stream, String from) throws ClientException {
-    retry(reader, stream, from, null);
+    retries.spans().run("pools.retry", stream, () -> retry(reader, stream, from, null));
   }
 
   /**
@@ -147,30 +166,52 @@ public final class Pools {
    * number. After a failure, the same call goes on with the rest.
    */
   public long retryAll(String reader, String prefix) throws ClientException {
+    return retryAll(reader, prefix, Retried.FAILED);
+  }
+
+  /** Like {@link #retryAll(String, String)}, for a choice of jobs. */
+  public long retryAll(String reader, String prefix, Retried jobs) throws ClientException {
     long[] retried = {0};
-    retryAll(reader, prefix, _ -> retried[0]++);
+    retryAll(reader, prefix, jobs, _ -> retried[0]++);
     return retried[0];
   }
 
   /** Like {@link #retryAll(String, String)}, and reports each stream. */
   public void retryAll(String reader, String prefix, RetryListener listener)
       throws ClientException {
-    // in this order, the call also finds a job that gets parked meanwhile
-    for (State state : List.of(State.FAILING, State.PARKED)) {
+    retryAll(reader, prefix, Retried.FAILED, listener);
+  }
+
+  /** Like {@link #retryAll(String, String, Retried)}, and reports each stream. */
+  public void retryAll(String reader, String prefix, Retried jobs, RetryListener listener)
+      throws ClientException {
+    retries.spans().run("pools.retry", null, () -> retryPages(reader, prefix, jobs, listener));
+  }
+
+  private void retryPages(String reader, String prefix, Retried jobs, RetryListener listener)
+      throws ClientException {
+    // In this order, the call also finds a job that gets parked meanwhile, and it does not wake
+    // one that a worker defers after its retry.
+    List<State> states =
+        jobs == Retried.FAILED
+            ? List.of(State.FAILING, State.PARKED)
+            : List.of(State.DEFERRED, State.FAILING, State.PARKED);
+    for (State state : states) {
       String after = null;
       do {
-        Pool page = show(reader, prefix, state, after).value();
-        retryEach(page, listener);
+        Pool page = page(reader, prefix, state, after).value();
+        retryEach(page, state == State.DEFERRED, listener);
         after = page.next();
       } while (after != null);
     }
   }
 
-  private void retryEach(Pool page, RetryListener listener) throws ClientException {
+  private void retryEach(Pool page, boolean isOfDeferred, RetryListener listener)
+      throws ClientException {
     for (Pool.Behind stream : page.behind()) {
-      if (stream.isHeldBack() && !stream.state().equals("deferred")) {
+      if (stream.isHeldBack() && stream.state().equals("deferred") == isOfDeferred) {
         try {
-          retry(page.reader(), stream.name(), stream.from(), "onlyFailed");
+          retry(page.reader(), stream.name(), stream.from(), isOfDeferred ? null : "onlyFailed");
           listener.onRetried(stream.name());
         } catch (ProblemException e) {
           if (e.status() == 400 || e.status() == 409) {
@@ -209,7 +250,9 @@ public final class Pools {
 
   private Answer<Skipped> skip(String reader, String stream, String from, boolean isForced)
       throws ClientException {
-    return retries.send(
+    return send(
+        "pools.skip",
+        stream,
         Kind.REPEATABLE_WRITE,
         node -> {
           Response response =
@@ -227,6 +270,13 @@ public final class Pools {
           }
           return new Answer<>(new Skipped(next, skipped.page()), body);
         });
+  }
+
+  /** Sends the only request of a call. */
+  private <T> T send(
+      String operation, @Nullable String stream, Kind kind, Retries.Attempt<T> request)
+      throws ClientException {
+    return retries.spans().call(operation, stream, _ -> retries.send(kind, request));
   }
 
   private static Request request(

@@ -12,6 +12,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
@@ -59,6 +60,8 @@ public final class ReplogClient implements AutoCloseable {
 
   /** For requests that mean this node and no other. */
   private final Retries ownNode;
+
+  private volatile Spans spans = Spans.NONE;
 
   /**
    * Creates a client for the node at this URL, {@code http://host:port}. The constructor does not
@@ -164,12 +167,15 @@ public final class ReplogClient implements AutoCloseable {
 
   private ReplogClient at(URI other, Membership shared) {
     boolean inPlainText = isHttps(url()) && !isHttps(other);
-    return new ReplogClient(
-        other,
-        limits,
-        credentials.restricted(all -> inPlainText ? new Credentials(null, all.tls()) : all),
-        null,
-        shared);
+    var client =
+        new ReplogClient(
+            other,
+            limits,
+            credentials.restricted(all -> inPlainText ? new Credentials(null, all.tls()) : all),
+            null,
+            shared);
+    client.spans = spans;
+    return client;
   }
 
   /**
@@ -239,15 +245,28 @@ public final class ReplogClient implements AutoCloseable {
   public Appended append(
       Append append, Consumer<ClientException> onFailedAttempt, Consumer<Appended> onWaiting)
       throws ClientException {
+    return spans.call(
+        "append_message",
+        null,
+        traceparent -> append(append, traceparent, onFailedAttempt, onWaiting));
+  }
+
+  private Appended append(
+      Append append,
+      @Nullable String traceparent,
+      Consumer<ClientException> onFailedAttempt,
+      Consumer<Appended> onWaiting)
+      throws ClientException {
     if (append.key() != null) {
       return new KeyedAppend(this, retries, append, onFailedAttempt, onWaiting)
+          .tracedAs(traceparent)
           .run((node, isInDoubt) -> {});
     }
     return retries.send(
         Kind.SINGLE_WRITE,
         node -> {
           try {
-            return appendOnce(node, append, append.timeout());
+            return appendOnce(node, append, traceparent, append.timeout());
           } catch (ClientException e) {
             onFailedAttempt.accept(e);
             throw e;
@@ -392,20 +411,23 @@ public final class ReplogClient implements AutoCloseable {
   /** Like {@link #streams}, and tells what retention has taken from each. */
   public void streamsWithLosses(String prefix, Consumer<ListedStream.WithLosses> each)
       throws ClientException {
-    ListedStream.find(
-        retries,
-        prefix,
-        "",
+    ListedStream.Search all =
         stream -> {
           each.accept(stream);
           return false;
-        });
+        };
+    spans.run("streams", null, () -> ListedStream.find(retries, prefix, "", all));
   }
 
   /** Like {@link #streamsWithLosses}, up to the first stream that is wanted; null if none is. */
   public ListedStream.@Nullable WithLosses findStream(String prefix, ListedStream.Search search)
       throws ClientException {
-    return ListedStream.find(retries, prefix, "&limit=1000", search);
+    return spans
+        .call(
+            "streams",
+            null,
+            _ -> Optional.ofNullable(ListedStream.find(retries, prefix, "&limit=1000", search)))
+        .orElse(null);
   }
 
   /**
@@ -468,9 +490,13 @@ public final class ReplogClient implements AutoCloseable {
   /**
    * @param timeout after which the response is due; null to wait for it without limit
    */
-  Appended appendOnce(Transport node, Append append, @Nullable Duration timeout)
+  Appended appendOnce(
+      Transport node, Append append, @Nullable String traceparent, @Nullable Duration timeout)
       throws ClientException {
-    return appendOnce(node, Request.ofJson("POST", "/messages", append.json()), append, timeout);
+    Request request =
+        Request.ofJson("POST", "/messages", append.json())
+            .header(Spans.TRACEPARENT, Objects.toString(traceparent, ""));
+    return appendOnce(node, request, append, timeout);
   }
 
   private Appended appendOnce(
@@ -752,6 +778,14 @@ public final class ReplogClient implements AutoCloseable {
     closed.countDown();
     others.values().forEach(ReplogClient::close);
     transport.close();
+  }
+
+  Spans spans() {
+    return spans;
+  }
+
+  void setSpans(Spans other) {
+    spans = other;
   }
 
   OpenProducers producers() {

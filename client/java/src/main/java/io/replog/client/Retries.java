@@ -101,6 +101,10 @@ final class Retries {
     return client;
   }
 
+  Spans spans() {
+    return client.spans();
+  }
+
   URI currentUrl() {
     return order.sort(urls).getFirst();
   }

@@ -102,8 +102,10 @@ final class SharedWrites {
         case Outcome.Alone _ -> alone.sendTo(node);
         // a header allows more forms than a member, such as an ETag, and has an error text of its
         // own
-        case Outcome.Answered(Json result) when result.number("status", 0) == 400 ->
-            alone.sendTo(node);
+        case Outcome.Answered(Json result) when result.number("status", 0) == 400 -> {
+          var _ = node.traceSupport().learnsRefusalFrom(errorIn(node, result));
+          yield alone.sendTo(node);
+        }
         case Outcome.Answered(Json result) -> reader.read(result);
         case Outcome.Failed(ClientException failure) -> throw failure.copy();
       };

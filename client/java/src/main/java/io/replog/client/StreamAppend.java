@@ -17,6 +17,7 @@ final class StreamAppend {
   private final AppendOptions options;
   private final String contentType;
   private final byte[] data;
+  private final @Nullable String traceparent;
   private final WriteCall call;
   private boolean hasCreatedApart;
 
@@ -26,7 +27,7 @@ final class StreamAppend {
   private @Nullable ProblemException conflict;
 
   StreamAppend(
-      Retries retries, NamedStream stream, AppendOptions options, String contentType, byte[] data) {
+      Retries retries, NamedStream stream, AppendOptions options, String contentType, byte[] data, @Nullable String traceparent) {
     if (options.create()) {
       Write.requireData(contentType, data);
     }
@@ -35,6 +36,7 @@ final class StreamAppend {
     this.options = options;
     this.contentType = contentType;
     this.data = data;
+    this.traceparent = traceparent;
     this.call = new WriteCall(retries, stream, options.key(), Kind.KEYED_WRITE);
   }
 
@@ -58,7 +60,7 @@ final class StreamAppend {
       return data.length > SharedWrites.MAX_DATA_BYTES
           ? sendAlone(node)
           : node.writes()
-              .append(this::writeMembers, this::sendAlone, one -> stream.written(node, one, true));
+              .append(out -> writeMembers(out, node), this::sendAlone, one -> stream.written(node, one, true));
     } catch (ProblemException e) {
       // after a lost response, a consumer may have read and deleted the stream
       if (e.status() != 404 || !asksToCreate() || call.isInDoubt()) {
@@ -77,19 +79,25 @@ final class StreamAppend {
   }
 
   private Written sendAlone(Transport node) throws ClientException {
-    String create = asksToCreate() ? Json.write(this::writeCreation) : "";
-    String at = requireNonNullElse(options.at(), "");
+    String[] headers = {
+      "If-Match", requireNonNullElse(options.at(), ""),
+      "Replog-Create", asksToCreate() ? Json.write(this::writeCreation) : "",
+      Spans.TRACEPARENT, requireNonNullElse(traceparent, "")
+    };
     return stream.written(
-        node, stream.postAs(node, requireNonNull(call.numbers()), contentType, at, create, data));
+        node, stream.postAs(node, requireNonNull(call.numbers()), contentType, data, headers));
   }
 
-  private void writeMembers(JsonGenerator out) {
+  private void writeMembers(JsonGenerator out, Transport node) {
     out.writeStringProperty("stream", stream.name());
     out.writeStringProperty("contentType", contentType);
     out.writeStringProperty("base64", Base64.getEncoder().encodeToString(data));
     requireNonNull(call.numbers()).write(out);
     if (options.at() != null) {
       out.writeStringProperty("at", options.at());
+    }
+    if (traceparent != null && node.traceSupport().isAssumed()) {
+      out.writeStringProperty(Spans.TRACEPARENT, traceparent);
     }
     if (asksToCreate()) {
       writeCreation(out.writeObjectPropertyStart("create"));
@@ -123,7 +131,7 @@ final class StreamAppend {
   /** Falls back to {@code at}, with which the caller's next conditional append fails. */
   private String offsetAfterAppendAt(String at) {
     try {
-      HistoryPage page = stream.history().after(at, 1);
+      HistoryPage page = stream.untraced().history().after(at, 1);
       return page.start().equals(at) || page.start().startsWith(StreamHistory.NO_APPENDS)
           ? page.nextOffset()
           : at;

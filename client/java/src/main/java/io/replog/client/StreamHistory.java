@@ -39,7 +39,7 @@ public final class StreamHistory {
    */
   public HistoryPage before(String offset, int appends) throws ClientException {
     List<HistoryPage> pages = new ArrayList<>();
-    walkBack(offset, appends, pages::add);
+    stream.run("read", () -> walkBack(offset, appends, pages::add));
     return HistoryPage.join(pages.reversed());
   }
 
@@ -59,15 +59,24 @@ public final class StreamHistory {
    */
   public void readBefore(String offset, long appends, Consumer<HistoryPage> each)
       throws ClientException {
-    Oldest found = walkBack(offset, appends, page -> {});
-    each.accept(found.page);
-    if (found.newerAppends > 0) {
-      readAfter(found.page.nextOffset(), found.newerAppends, each);
-    }
+    stream.run(
+        "read",
+        () -> {
+          Oldest found = walkBack(offset, appends, page -> {});
+          each.accept(found.page);
+          if (found.newerAppends > 0) {
+            walkOn(found.page.nextOffset(), found.newerAppends, each);
+          }
+        });
   }
 
   /** Like {@link #after}, but passes the appends of each response to the consumer. */
   public void readAfter(String offset, long appends, Consumer<HistoryPage> each)
+      throws ClientException {
+    stream.run("read", () -> walkOn(offset, appends, each));
+  }
+
+  private void walkOn(String offset, long appends, Consumer<HistoryPage> each)
       throws ClientException {
     if (appends < 1) {
       throw new IllegalArgumentException("the number of appends must be 1 or more");

@@ -63,6 +63,7 @@ final class Transport implements AutoCloseable {
   private final Membership membership;
   private final Connections connections;
   private final SharedWrites writes;
+  private final TraceSupport traceSupport = new TraceSupport();
 
   Transport(URI url, Limits limits, Credentials credentials) {
     this(url, limits, new CurrentCredentials(() -> credentials), new Membership());
@@ -84,6 +85,10 @@ final class Transport implements AutoCloseable {
 
   URI url() {
     return url;
+  }
+
+  TraceSupport traceSupport() {
+    return traceSupport;
   }
 
   SharedWrites writes() {

@@ -279,6 +279,71 @@ class SharedWritesTest {
   }
 
   @Test
+  void theOthersStillLeaveIfTheFirstWaitingWriteIsGivenUp() throws Exception {
+    var lane =
+        new WriteLane(writes -> Collections.nCopies(writes.size(), new WriteLane.Outcome.Alone()));
+    List<WriteLane.Attempt> attempts = Stream.generate(() -> lane.enter(VALUE)).limit(20).toList();
+
+    assertThat(attempts.get(16).leave()).isFalse();
+    assertThat(attempts.getLast().await()).isEqualTo(new WriteLane.Outcome.Alone());
+  }
+
+  @Test
+  void racingCallersGetTheirOwnOutcomesAndNoWriteIsSentTwiceOrAfterItWasGivenUp() throws Exception {
+    Set<String> sent = ConcurrentHashMap.newKeySet();
+    Set<String> givenUp = ConcurrentHashMap.newKeySet();
+    var lane =
+        new WriteLane(
+            writes ->
+                writes.stream()
+                    .map(write -> new String(write, UTF_8))
+                    .<WriteLane.Outcome>map(
+                        write ->
+                            new WriteLane.Outcome.Answered(
+                                new Json(Map.of(write, sent.add(write)))))
+                    .toList());
+    atOnce(
+        1,
+        caller -> {
+          for (int i = 0; i < 300; i++) {
+            String write = caller + "-" + i + " ".repeat(i % 50 == 0 ? 20_000 : 0);
+            WriteLane.Attempt attempt = lane.enter(write.getBytes(UTF_8));
+            if (i % 7 != 0 && attempt.await() instanceof WriteLane.Outcome.Answered(Json result)) {
+              assertThat(result.isTrue(write)).isTrue();
+            }
+            if (!attempt.leave()) {
+              givenUp.add(write);
+            }
+          }
+        });
+
+    assertThat(sent).noneMatch(givenUp::contains);
+    assertThat(lane.enterAlone()).as("nothing is under way").isNotNull();
+    assertThat(lane.enterAlone()).isNotNull();
+    assertThat(lane.enterAlone()).isNull();
+  }
+
+  @Test
+  void aSharedWriteKeepsTextsThatJsonEscapes() throws Exception {
+    String name = "s\"\\é\uD83D\uDE00";
+    atOnce(
+        2,
+        i ->
+            client.stream("s")
+                .appendWith(AppendOptions.NONE.withKey(name).withAt("\"\\"), "a/b;c=\"d\"", VALUE));
+
+    assertThat(writesOf(shared().getFirst()))
+        .map(
+            write ->
+                List.of(
+                    write.object("producer").text("id"),
+                    write.text("at"),
+                    write.text("contentType")))
+        .containsOnly(List.of(NamedStream.producerOf(name), "\"\\", "a/b;c=\"d\""));
+    assertThat(Json.read("{\"a\":" + Json.quote(name) + "}").text("a")).isEqualTo(name);
+  }
+
+  @Test
   void writesLeaveWhenAsManyWaitAsAreUnderWayOrARequestIsFull() throws Exception {
     List<Integer> sizes = new CopyOnWriteArrayList<>();
     var lane =

@@ -30,7 +30,12 @@ final class Commit {
 
   private record Result(List<String> offsets, boolean isRepeated) {}
 
-  private Commit(Retries retries, List<Write> writes, @Nullable String key, boolean isFinish, @Nullable String traceparent) {
+  private Commit(
+      Retries retries,
+      List<Write> writes,
+      @Nullable String key,
+      boolean isFinish,
+      @Nullable String traceparent) {
     if (writes.isEmpty()) {
       throw new IllegalArgumentException("a commit needs at least one write");
     }
@@ -51,11 +56,17 @@ final class Commit {
   /** Returns an offset for each write. */
   static List<String> run(Retries retries, List<Write> writes, @Nullable String key)
       throws ClientException {
-    return retries.spans().call("commit", null, traceparent -> new Commit(retries, writes, key, false, traceparent).run());
+    return retries
+        .spans()
+        .call(
+            "commit",
+            null,
+            traceparent -> new Commit(retries, writes, key, false, traceparent).run());
   }
 
   /** Like {@link #run}, for writes with a job's position, which refuses each repetition. */
-  static List<String> finish(Retries retries, List<Write> writes, @Nullable String traceparent) throws ClientException {
+  static List<String> finish(Retries retries, List<Write> writes, @Nullable String traceparent)
+      throws ClientException {
     return new Commit(retries, writes, null, true, traceparent).run();
   }
 
@@ -126,7 +137,7 @@ final class Commit {
             Write write = writes.get(i);
             write.writeMembers(out.writeStartObject());
             if (i == numbered) {
-              requireNonNull(call.numbers()).write(out);
+              out.writeName("producer").writeRawValue(requireNonNull(call.numbers()).json());
             }
             if (isTraced && write.isAppend()) {
               out.writeStringProperty(Spans.TRACEPARENT, traceparent);

@@ -122,6 +122,17 @@ record Json(Map<?, ?> members) {
         });
   }
 
+  /** Returns a text as a JSON string. */
+  static String quote(String text) {
+    for (int i = 0; i < text.length(); i++) {
+      char c = text.charAt(i);
+      if (c < ' ' || c > '~' || c == '"' || c == '\\') {
+        return JsonValues.write(out -> out.writeString(text));
+      }
+    }
+    return '"' + text + '"';
+  }
+
   @Nullable String text(String name) {
     return members.get(name) instanceof String text ? text : null;
   }

@@ -1,17 +1,13 @@
 package io.replog.client;
 
-import static java.util.Objects.requireNonNull;
 
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.UUID;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,32 +29,62 @@ final class NumberedProducers {
   /** Further calls on a stream wait, so that ids do not push out the stream's 1000 keys. */
   private static final int MAX_IDS = 256;
 
-  private static final int MAX_IDLE_STREAMS = 1000;
+  private static final int NEW_STREAMS_PER_SWEEP = 1000;
 
   /** Half of what a node accepts, so that counting can go on after a clock that is far ahead. */
   private static final long MAX_CLOCK_EPOCH = 1L << 52;
 
   private final String prefix;
-  private final List<String> ids = new ArrayList<>();
-  private final Map<String, OfStream> busy = new HashMap<>();
-  private final LinkedHashMap<String, OfStream> idle = new LinkedHashMap<>();
+  private final Map<Integer, String> ids = new ConcurrentHashMap<>();
+  private final Map<String, OfStream> streams = new ConcurrentHashMap<>();
+
+  /** The client forgets all idle streams once it has more streams than this. */
+  private volatile int maxStreams = NEW_STREAMS_PER_SWEEP;
+
   private long latestEpoch = -1;
   private Instant origin = Instant.EPOCH;
 
-  private static final class OfStream {
+  /** The producers of one stream. It has its own lock, so calls on other streams never wait. */
+  private final class OfStream {
     private final ArrayDeque<Numbered> free = new ArrayDeque<>(2);
     private int count;
+    private boolean isForgotten;
+
+    /** Returns null if the client has forgotten this object. */
+    synchronized @Nullable Numbered take() throws InterruptedException {
+      while (free.isEmpty() && count == MAX_IDS) {
+        wait();
+      }
+      if (isForgotten) {
+        return null;
+      }
+      return free.isEmpty()
+          ? new Numbered(this, ids.computeIfAbsent(count++, _ -> prefix + randomHex()))
+          : free.removeLast();
+    }
+
+    synchronized void release(Numbered producer) {
+      free.addLast(producer);
+      if (count == MAX_IDS) {
+        notifyAll();
+      }
+    }
+
+    synchronized boolean forgetIfIdle() {
+      isForgotten = free.size() == count;
+      return isForgotten;
+    }
   }
 
   /** The numbers of one id in one stream. Only the call that has borrowed it uses it. */
   final class Numbered {
-    private final String stream;
+    private final OfStream stream;
     private String id;
     private long epoch;
     private long seq;
     private long storedMillis;
 
-    private Numbered(String stream, String id) {
+    private Numbered(OfStream stream, String id) {
       this.stream = stream;
       this.id = id;
     }
@@ -89,7 +115,7 @@ final class NumberedProducers {
     void giveBack(boolean isStored) {
       seq = isStored ? seq + 1 : 0;
       storedMillis = System.currentTimeMillis();
-      release(this);
+      stream.release(this);
     }
   }
 
@@ -106,12 +132,8 @@ final class NumberedProducers {
   }
 
   /** Lends a producer for one call, which must {@linkplain Numbered#giveBack give it back}. */
-  synchronized Numbered lend(String stream) throws InterruptedException {
-    Numbered producer = takeFree(stream);
-    while (producer == null) {
-      wait();
-      producer = takeFree(stream);
-    }
+  Numbered lend(String stream) throws InterruptedException {
+    Numbered producer = take(stream);
     // A stream that has forgotten the producer refuses a number above 0. After a lost response,
     // that refusal would leave the outcome unknown.
     long idleMillis = System.currentTimeMillis() - producer.storedMillis;
@@ -121,34 +143,25 @@ final class NumberedProducers {
     return producer;
   }
 
-  private @Nullable Numbered takeFree(String stream) {
-    OfStream all = busy.get(stream);
-    if (all == null) {
-      all = idle.remove(stream);
-      all = all == null ? new OfStream() : all;
-      busy.put(stream, all);
+  private Numbered take(String stream) throws InterruptedException {
+    if (streams.size() > maxStreams) {
+      forgetIdleStreams();
     }
-    if (!all.free.isEmpty() || all.count == MAX_IDS) {
-      return all.free.pollLast();
+    while (true) {
+      OfStream all = streams.get(stream); // computeIfAbsent may lock also for a known key
+      all = all == null ? streams.computeIfAbsent(stream, _ -> new OfStream()) : all;
+      Numbered producer = all.take();
+      if (producer != null) {
+        return producer;
+      }
+      streams.remove(stream, all);
     }
-    if (all.count == ids.size()) {
-      ids.add(prefix + randomHex());
-    }
-    return new Numbered(stream, ids.get(all.count++));
   }
 
-  private synchronized void release(Numbered producer) {
-    OfStream all = requireNonNull(busy.get(producer.stream));
-    all.free.addLast(producer);
-    if (all.count == MAX_IDS) {
-      notifyAll();
-    }
-    if (all.free.size() == all.count) {
-      busy.remove(producer.stream);
-      idle.putLast(producer.stream, all);
-      if (idle.size() > MAX_IDLE_STREAMS) {
-        idle.pollFirstEntry();
-      }
+  private synchronized void forgetIdleStreams() {
+    if (streams.size() > maxStreams) {
+      streams.values().removeIf(OfStream::forgetIfIdle);
+      maxStreams = streams.size() + NEW_STREAMS_PER_SWEEP;
     }
   }
 

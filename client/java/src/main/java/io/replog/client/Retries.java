@@ -229,7 +229,9 @@ final class Retries {
     void onProgress(Kind ofRest) {
       kind = ofRest;
       failures = 0;
-      hasReachedNode = true;
+      if (!hasReachedNode) { // a write would take the field from the caches of all other callers
+        hasReachedNode = true;
+      }
       if (awaited != null) {
         client.onServed(awaited);
         order.putFirst(awaited);

@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,18 +53,18 @@ final class SharedWrites {
   /**
    * Makes one attempt of an append.
    *
-   * @param write the members of the write in a shared request
+   * @param write returns the JSON object of the write in a shared request
    * @param alone sends the same write as a plain request
    */
-  <T> T append(JsonValues.Content write, Retries.Attempt<T> alone, ResultReader<T> reader)
+  <T> T append(Supplier<String> write, Retries.Attempt<T> alone, ResultReader<T> reader)
       throws ClientException {
     return send(appends, write, alone, reader);
   }
 
   /** Like {@link #append}, for a reader's position. */
-  <T> T position(JsonValues.Content write, Retries.Attempt<T> alone, ResultReader<T> reader)
+  <T> T position(JsonValues.Content members, Retries.Attempt<T> alone, ResultReader<T> reader)
       throws ClientException {
-    return send(positions, write, alone, reader);
+    return send(positions, () -> Json.write(members), alone, reader);
   }
 
   /** Converts a result whose status is no success. */
@@ -84,14 +85,14 @@ final class SharedWrites {
   }
 
   private <T> T send(
-      WriteLane lane, JsonValues.Content members, Retries.Attempt<T> alone, ResultReader<T> reader)
+      WriteLane lane, Supplier<String> json, Retries.Attempt<T> alone, ResultReader<T> reader)
       throws ClientException {
     if (!isEnabled || isRefused() || Thread.currentThread().isInterrupted()) {
       return alone.sendTo(node);
     }
     WriteLane.Attempt attempt = lane.enterAlone();
     if (attempt == null) {
-      byte[] write = Json.write(members).getBytes(UTF_8);
+      byte[] write = json.get().getBytes(UTF_8);
       if (write.length > MAX_WRITE_BYTES) {
         return alone.sendTo(node);
       }
@@ -158,7 +159,8 @@ final class SharedWrites {
   }
 
   private List<Json> post(List<byte[]> writes) throws ClientException {
-    var body = new ByteArrayOutputStream();
+    var body =
+        new ByteArrayOutputStream(16 + writes.stream().mapToInt(one -> one.length + 1).sum());
     body.writeBytes("{\"writes\":[".getBytes(UTF_8));
     for (int i = 0; i < writes.size(); i++) {
       if (i > 0) {

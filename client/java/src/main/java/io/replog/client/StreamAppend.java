@@ -27,7 +27,12 @@ final class StreamAppend {
   private @Nullable ProblemException conflict;
 
   StreamAppend(
-      Retries retries, NamedStream stream, AppendOptions options, String contentType, byte[] data, @Nullable String traceparent) {
+      Retries retries,
+      NamedStream stream,
+      AppendOptions options,
+      String contentType,
+      byte[] data,
+      @Nullable String traceparent) {
     if (options.create()) {
       Write.requireData(contentType, data);
     }
@@ -60,7 +65,7 @@ final class StreamAppend {
       return data.length > SharedWrites.MAX_DATA_BYTES
           ? sendAlone(node)
           : node.writes()
-              .append(out -> writeMembers(out, node), this::sendAlone, one -> stream.written(node, one, true));
+              .append(() -> json(node), this::sendAlone, one -> stream.written(node, one, true));
     } catch (ProblemException e) {
       // after a lost response, a consumer may have read and deleted the stream
       if (e.status() != 404 || !asksToCreate() || call.isInDoubt()) {
@@ -80,29 +85,34 @@ final class StreamAppend {
 
   private Written sendAlone(Transport node) throws ClientException {
     String[] headers = {
-      "If-Match", requireNonNullElse(options.at(), ""),
-      "Replog-Create", asksToCreate() ? Json.write(this::writeCreation) : "",
-      Spans.TRACEPARENT, requireNonNullElse(traceparent, "")
+      "If-Match",
+      requireNonNullElse(options.at(), ""),
+      "Replog-Create",
+      asksToCreate() ? Json.write(this::writeCreation) : "",
+      Spans.TRACEPARENT,
+      requireNonNullElse(traceparent, "")
     };
     return stream.written(
         node, stream.postAs(node, requireNonNull(call.numbers()), contentType, data, headers));
   }
 
-  private void writeMembers(JsonGenerator out, Transport node) {
-    out.writeStringProperty("stream", stream.name());
-    out.writeStringProperty("contentType", contentType);
-    out.writeStringProperty("base64", Base64.getEncoder().encodeToString(data));
-    requireNonNull(call.numbers()).write(out);
+  /** A generator for each write would take the buffers of hundreds of threads through the cache. */
+  private String json(Transport node) {
+    var json = new StringBuilder(256 + data.length * 4 / 3);
+    json.append("{\"stream\":").append(Json.quote(stream.name()));
+    json.append(",\"contentType\":").append(Json.quote(contentType));
+    json.append(",\"base64\":\"").append(Base64.getEncoder().encodeToString(data));
+    json.append("\",\"producer\":").append(requireNonNull(call.numbers()).json());
     if (options.at() != null) {
-      out.writeStringProperty("at", options.at());
+      json.append(",\"at\":").append(Json.quote(options.at()));
     }
     if (traceparent != null && node.traceSupport().isAssumed()) {
-      out.writeStringProperty(Spans.TRACEPARENT, traceparent);
+      json.append(",\"traceparent\":").append(Json.quote(traceparent));
     }
     if (asksToCreate()) {
-      writeCreation(out.writeObjectPropertyStart("create"));
-      out.writeEndObject();
+      json.append(",\"create\":").append(Json.write(this::writeCreation));
     }
+    return json.append('}').toString();
   }
 
   private void writeCreation(JsonGenerator out) {

@@ -14,9 +14,8 @@ import tools.jackson.core.JsonGenerator;
 final class WriteCall {
   /** The headers of a producer, or the members of its JSON object. */
   record Numbers(String id, long epoch, long seq) {
-    void write(JsonGenerator out) {
-      out.writeObjectPropertyStart("producer").writeStringProperty("id", id);
-      out.writeNumberProperty("epoch", epoch).writeNumberProperty("seq", seq).writeEndObject();
+    String json() {
+      return "{\"id\":" + Json.quote(id) + ",\"epoch\":" + epoch + ",\"seq\":" + seq + "}";
     }
   }
 

@@ -1,7 +1,8 @@
 package io.replog.client;
 
+import static java.util.Objects.requireNonNull;
+
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -9,8 +10,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -52,12 +56,57 @@ final class WriteLane {
   }
 
   private final Function<List<byte[]>, List<Outcome>> sender;
-  private final ArrayDeque<Attempt> waiting = new ArrayDeque<>();
-  private int waitingBytes;
-  private int underWay;
 
-  /** Rises when the writes under way stop counting. */
-  private long round;
+  /** With a lock, all callers would queue up whenever the system preempts its holder. */
+  private final AtomicReference<State> state =
+      new AtomicReference<>(new State(new Batch(0), null, 0, 0));
+
+  /** The attempts of one request. */
+  private static final class Batch {
+    private final long number;
+
+    /** The attempts that the request has taken, less those that have left since. */
+    private final AtomicInteger callers = new AtomicInteger();
+
+    private volatile @Nullable Future<?> request;
+
+    private Batch(long number) {
+      this.number = number;
+    }
+  }
+
+  /** A waiting attempt and those before it, with their count and their bytes. */
+  private record Waiting(Attempt last, @Nullable Waiting before, int count, int bytes) {
+    static Waiting of(@Nullable Waiting before, Attempt last) {
+      int bytes = last.write.length + 1; // with a comma
+      return before == null
+          ? new Waiting(last, null, 1, bytes)
+          : new Waiting(last, before, before.count + 1, before.bytes + bytes);
+    }
+
+    /** Returns a new list, the oldest attempt first. */
+    List<Attempt> attempts() {
+      List<Attempt> all = new ArrayList<>(count);
+      for (Waiting one = this; one != null; one = one.before) {
+        all.add(one.last);
+      }
+      return all.reversed();
+    }
+  }
+
+  /**
+   * @param next the batch of the waiting attempts
+   * @param firstCounted the attempts of earlier batches do not count as under way
+   */
+  private record State(Batch next, @Nullable Waiting waiting, int underWay, long firstCounted) {
+    State with(@Nullable Waiting other) {
+      return new State(next, other, underWay, firstCounted);
+    }
+
+    boolean isDue() {
+      return waiting != null && waiting.count >= Math.min(underWay, MAX_WRITES);
+    }
+  }
 
   /**
    * @param sender sends several writes in one request, and returns an outcome for each
@@ -67,38 +116,57 @@ final class WriteLane {
   }
 
   /**
-   * Queues a write. The caller must {@linkplain Attempt#leave leave} in any case.
+   * Queues a write. The caller must {@linkplain Attempt#await wait}, and {@linkplain Attempt#leave
+   * leave} in any case.
    *
    * @param write a JSON object well below 64 KiB
    */
-  synchronized Attempt enter(byte[] write) {
-    var attempt = new Attempt(write);
-    waiting.add(attempt);
-    waitingBytes += attempt.bytes();
-    dispatch();
-    return attempt;
+  Attempt enter(byte[] write) {
+    while (true) {
+      State old = state.get();
+      var attempt = new Attempt(write, old);
+      Waiting all = Waiting.of(old.waiting, attempt);
+      if (all.bytes > MAX_BYTES) {
+        var _ = replace(old, old, true);
+      } else if (replace(old, old.with(all), false)) {
+        return attempt;
+      }
+    }
   }
 
   /** Like {@link #enter} for an attempt that goes alone at once, and so needs no JSON. Or null. */
-  synchronized @Nullable Attempt enterAlone() {
-    return waiting.isEmpty() && underWay <= 1 ? enter(NO_JSON) : null;
+  @Nullable Attempt enterAlone() {
+    for (State old = state.get(); old.waiting == null && old.underWay <= 1; old = state.get()) {
+      var attempt = new Attempt(NO_JSON, old);
+      if (replace(old, old.with(Waiting.of(null, attempt)), true)) {
+        return attempt;
+      }
+    }
+    return null;
   }
 
-  /** One write of one caller. */
+  /** One write of one caller, for that caller's thread. */
   final class Attempt {
     private final byte[] write;
     private final CompletableFuture<Outcome> outcome = new CompletableFuture<>();
-    private @Nullable Batch batch;
-    private boolean hasLeft;
+    private final Batch batch;
 
-    private Attempt(byte[] write) {
+    /** The first attempt of a batch keeps the time for all, because a timed wait costs more. */
+    private final boolean isFirst;
+
+    private boolean hasLeft;
+    private boolean wasTaken;
+
+    private Attempt(byte[] write, State before) {
       this.write = write;
+      this.batch = before.next;
+      this.isFirst = before.waiting == null;
     }
 
     Outcome await() throws InterruptedException {
       try {
         try {
-          return outcome.get(MAX_WAIT.toNanos(), TimeUnit.NANOSECONDS);
+          return isFirst ? outcome.get(MAX_WAIT.toNanos(), TimeUnit.NANOSECONDS) : outcome.get();
         } catch (TimeoutException e) {
           stopWaiting();
           return outcome.get();
@@ -110,77 +178,78 @@ final class WriteLane {
 
     /** Ends the attempt, and returns whether a request has taken it. It may be called again. */
     boolean leave() {
-      synchronized (WriteLane.this) {
-        if (!hasLeft) {
-          hasLeft = true;
-          if (batch == null) {
-            waiting.remove(this);
-            waitingBytes -= bytes();
-          } else {
-            underWay -= batch.round == round ? 1 : 0;
-            if (--batch.callers == 0 && batch.request != null && !outcome.isDone()) {
-              batch.request.cancel(true); // nobody waits for the response, so close the connection
-            }
-          }
-          dispatch();
-        }
-        return batch != null;
+      while (!hasLeft) {
+        State old = state.get();
+        wasTaken = old.next.number > batch.number;
+        hasLeft = wasTaken ? leaveRequest(old) : leaveQueue(old);
       }
+      return wasTaken;
+    }
+
+    private boolean leaveRequest(State old) {
+      if (batch.number >= old.firstCounted
+          && !replace(
+              old, new State(old.next, old.waiting, old.underWay - 1, old.firstCounted), false)) {
+        return false;
+      }
+      if (batch.callers.decrementAndGet() == 0 && !outcome.isDone()) {
+        Future<?> request = batch.request;
+        if (request != null) {
+          request.cancel(true); // nobody waits for the response, so close the connection
+        }
+      }
+      return true;
+    }
+
+    /** Without the first attempt, nobody would keep the time, so the others then leave at once. */
+    private boolean leaveQueue(State old) {
+      Waiting others = null;
+      for (Attempt one : requireNonNull(old.waiting).attempts()) {
+        others = one.equals(this) ? others : Waiting.of(others, one);
+      }
+      return replace(old, old.with(others), isFirst);
     }
 
     private void stopWaiting() {
-      synchronized (WriteLane.this) {
-        if (batch == null) {
-          round++;
-          underWay = 0;
-          dispatch();
-        }
-      }
-    }
-
-    /** Includes a comma. */
-    private int bytes() {
-      return write.length + 1;
+      State old;
+      do {
+        old = state.get();
+      } while (old.next.number == batch.number
+          && !replace(old, new State(batch, old.waiting, 0, batch.number), true));
     }
   }
 
-  /** The attempts of one request. */
-  private static final class Batch {
-    private long round;
-    private int callers;
-    private @Nullable Future<?> request;
-  }
-
-  /** Starts the requests that are due. */
-  private void dispatch() {
-    while (!waiting.isEmpty()
-        && (waiting.size() >= Math.min(underWay, MAX_WRITES) || waitingBytes >= MAX_BYTES)) {
-      start();
+  /**
+   * Changes the state, and starts the waiting attempts if they are then due. Returns false if
+   * another thread has changed the state first.
+   */
+  private boolean replace(State old, State changed, boolean mustStart) {
+    Waiting waiting = changed.waiting;
+    if (waiting == null || !(mustStart || changed.isDue())) {
+      return state.compareAndSet(old, changed);
     }
+    var next = new Batch(changed.next.number + 1);
+    if (!state.compareAndSet(
+        old, new State(next, null, changed.underWay + waiting.count, changed.firstCounted))) {
+      return false;
+    }
+    start(changed.next, waiting.attempts());
+    return true;
   }
 
-  private void start() {
-    var batch = new Batch();
-    List<Attempt> attempts = new ArrayList<>();
-    int bytes = 0;
-    do {
-      Attempt attempt = waiting.remove();
-      attempt.batch = batch;
-      attempts.add(attempt);
-      bytes += attempt.bytes();
-    } while (!waiting.isEmpty() && bytes + waiting.element().bytes() <= MAX_BYTES);
-    waitingBytes -= bytes;
-    underWay += attempts.size();
-    batch.round = round;
-    batch.callers = attempts.size();
+  private void start(Batch batch, List<Attempt> attempts) {
     if (attempts.size() == 1) {
       attempts.getFirst().outcome.complete(new Outcome.Alone());
-    } else {
-      try {
-        batch.request = SENDERS.submit(() -> send(attempts));
-      } catch (OutOfMemoryError noThread) {
-        attempts.forEach(one -> one.outcome.complete(new Outcome.Alone()));
+      return;
+    }
+    var request = new FutureTask<>(() -> send(attempts), true);
+    batch.request = request;
+    try {
+      if (batch.callers.addAndGet(attempts.size()) > 0) {
+        SENDERS.execute(request);
       }
+    } catch (OutOfMemoryError noThread) {
+      attempts.forEach(one -> one.outcome.complete(new Outcome.Alone()));
     }
   }
 

@@ -240,8 +240,9 @@ class ClientTracingTest {
         """
         {"name":"s","from":"-1","status":200,"next":"1","lease":"l","attempt":2,"traceparent":%s,
          "messages":["secret-value"]}\
-        """;
-    node.answersTo("/v1/claims/r", 200, JSON, page.formatted(traceparent));
+        """
+            .formatted(traceparent);
+    node.answersTo("/v1/claims/r", 200, JSON, page);
     sdk.inRequest(
         0,
         () -> {

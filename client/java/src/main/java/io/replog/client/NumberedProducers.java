@@ -1,6 +1,5 @@
 package io.replog.client;
 
-
 import java.time.Duration;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;

@@ -158,7 +158,7 @@ public final class Pools {
    * @throws ProblemException with status 412 if the position is no longer {@code from}
    */
   public void retry(String reader, String stream, String from) throws ClientException {
-    retries.spans().run("pools.retry", stream, () -> retry(reader, stream, from, null));
+    retries.spans().run("pools.retry_stream", stream, () -> retry(reader, stream, from, null));
   }
 
   /**

@@ -416,7 +416,7 @@ public final class ReplogClient implements AutoCloseable {
           each.accept(stream);
           return false;
         };
-    spans.run("streams", null, () -> ListedStream.find(retries, prefix, "", all));
+    spans.run("list_streams", null, () -> ListedStream.find(retries, prefix, "", all));
   }
 
   /** Like {@link #streamsWithLosses}, up to the first stream that is wanted; null if none is. */
@@ -424,7 +424,7 @@ public final class ReplogClient implements AutoCloseable {
       throws ClientException {
     return spans
         .call(
-            "streams",
+            "list_streams",
             null,
             _ -> Optional.ofNullable(ListedStream.find(retries, prefix, "&limit=1000", search)))
         .orElse(null);

@@ -28,9 +28,7 @@ interface Spans {
 
   /** All attempts and pages of one call. */
   interface Call<T> {
-    /**
-     * @param traceparent that of the call's span, if the call appends and the span is valid
-     */
+    /** Gets the traceparent of the call's span, if the call appends and the span is valid. */
     T run(@Nullable String traceparent) throws ClientException;
   }
 

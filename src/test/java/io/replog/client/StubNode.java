@@ -56,7 +56,8 @@ public final class StubNode implements AutoCloseable {
   /** Listens at a port, and has its responses before the first request. */
   StubNode(int port, Consumer<StubNode> prepare) {
     try {
-      server = HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), 0);
+      var address = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
+      server = HttpServer.create(address, 512); // the default backlog drops a burst of connections
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -24,6 +24,7 @@ class ManualProgramsTest {
       use/chats.md | The page | html | it/manual/ChatsGuideIT
       use/clients.md | Python | python | it/manual/ClientsPageIT
       use/clients.md | Browser | js | it/manual/ClientsPageIT
+      use/clients.md | Tests | python js | it/manual/PrintedTestsIT
       use/java.md | Append and read | java | client/ClientExampleTest
       use/protocol-clients.md | TypeScript | ts ts | it/manual/ClientsPageIT
       use/protocol-clients.md | Go | go | it/manual/ClientsPageIT

@@ -75,6 +75,18 @@ final class ShortPrograms {
               """,
               "Hello True"),
           new Case(
+              "use/clients.md",
+              "Traces",
+              "js",
+              """
+              import { TracerProvider } from "@opentelemetry/sdk-trace";
+              const printer = { onStart() {}, onEnd: (span) => console.log(span.name) };
+              openTelemetry.trace.setGlobalTracerProvider(new TracerProvider({ spanProcessors: [printer] }));
+              PROGRAM
+              await client.append("chat/42", 1, { create: true });
+              """,
+              "replog\\.append"),
+          new Case(
               "use/protocol-clients.md",
               "TypeScript",
               "ts",

@@ -2,12 +2,14 @@ package io.replog.it.manual;
 
 import static io.replog.it.harness.PrintedPrograms.blocks;
 import static io.replog.it.harness.PrintedPrograms.replaced;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.Route;
 import com.microsoft.playwright.options.ColorScheme;
+import com.microsoft.playwright.options.WaitForSelectorState;
 import io.replog.it.harness.Answer;
 import io.replog.it.harness.Chromium;
 import io.replog.it.harness.Json;
@@ -26,8 +28,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.UUID;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.AutoClose;
@@ -47,6 +51,9 @@ class ChatsGuideIT {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
   private static final String GUIDE = "use/chats.md";
   private static final String TOKEN = "token-of-the-backend";
+  private static final String PRINTED_URLS = "http://localhost:8080,http://localhost:8081";
+  private static final Page.WaitForSelectorOptions ATTACHED =
+      new Page.WaitForSelectorOptions().setState(WaitForSelectorState.ATTACHED);
 
   /** Sends one token for each line of input, and ignores its signal. An empty line ends it. */
   private static final String TYPED_MODEL =
@@ -109,11 +116,13 @@ class ChatsGuideIT {
 
   @RegisterExtension static final Processes processes = Processes.ofAllTests();
   @AutoClose private static Chromium chromium;
-  private static NodeApi node;
+  private static TestCluster single;
   private static Path secret;
   private static NodeApi site;
 
   @AutoClose private final PrintedPrograms programs = new PrintedPrograms(processes, Path.of(""));
+  private TestCluster cluster = single;
+  private NodeApi node = single.api();
   private String customer;
   private Page page;
 
@@ -125,24 +134,21 @@ class ChatsGuideIT {
     site = new NodeApi(TestNode.url(Ports.free()));
     Path files = Files.createDirectories(processes.newDirectory("trust"));
     secret = Files.writeString(files.resolve("jwt-secret"), TestJwt.SECRET + "\n");
-    TestNode master =
-        TestCluster.with(processes)
-            .secondaries(0)
-            .registering()
-            .setting("REPLOG_AUTH_JWT_SECRET_FILE", "" + secret)
-            .setting(
-                "REPLOG_AUTH_TOKENS_FILE",
-                "" + Files.writeString(files.resolve("tokens"), "app append " + TOKEN))
-            .setting(
-                "REPLOG_CLUSTER_SECRET_FILE",
-                "" + Files.writeString(files.resolve("secret"), "s".repeat(40)))
-            .setting("REPLOG_TLS_REQUIRED", "false")
-            .setting("REPLOG_HTTP_ORIGINS", "" + site.url())
-            .make()
-            .master();
-    master.start();
-    master.awaitReady();
-    node = new NodeApi(master.url(), TOKEN);
+    Files.writeString(files.resolve("tokens"), "app append " + TOKEN);
+    Files.writeString(files.resolve("secret"), "s".repeat(40));
+    single = plan().secondaries(0).registering().make();
+    single.master().start();
+    single.master().awaitReady();
+  }
+
+  private static TestCluster.Plan plan() {
+    return TestCluster.with(processes)
+        .token(TOKEN)
+        .setting("REPLOG_AUTH_JWT_SECRET_FILE", "" + secret)
+        .setting("REPLOG_AUTH_TOKENS_FILE", "" + secret.resolveSibling("tokens"))
+        .setting("REPLOG_CLUSTER_SECRET_FILE", "" + secret.resolveSibling("secret"))
+        .setting("REPLOG_TLS_REQUIRED", "false")
+        .setting("REPLOG_HTTP_ORIGINS", "" + site.url());
   }
 
   /** The workers of the next test must find no question of this one. */
@@ -151,7 +157,89 @@ class ChatsGuideIT {
     if (page != null) {
       Chromium.closeWindow(page);
     }
-    streams("chats/").forEach(name -> node.delete("/v1/stream/" + name));
+    if (cluster.equals(single)) {
+      streams("chats/").forEach(name -> node.delete("/v1/stream/" + name));
+    } else {
+      cluster.nodes().forEach(one -> one.process().close());
+    }
+  }
+
+  @Test
+  void anAnswerAndTheListOfChatsSurviveATakeover() throws Exception {
+    assertThat(printed("Run it", "sh", 0)).contains("--masters 2");
+    assertThat(printed("Run it", "sh", 1)).contains("REPLOG_URL=" + PRINTED_URLS + " ");
+    cluster = plan().masters(2).make();
+    TestNode first = cluster.start().active();
+    open("takeover", server());
+    Program worker = worker(replaced(patientWorker(), "10_000", "60_000"), TYPED_MODEL);
+    ask("Why?");
+    worker.type("a1 ");
+    awaitDraft("a1 ");
+
+    first.process().kill();
+    worker.type("a2 \n");
+    awaitMessages("Why?", "a1 a2 ");
+    assertThat(page.isVisible("#waiting")).isFalse();
+    page.waitForSelector("[role=status]:empty", ATTACHED);
+
+    page.reload();
+    awaitChats(1);
+    awaitMessages("Why?", "a1 a2 ");
+    ask("And?");
+    assertNoError();
+  }
+
+  @Test
+  void anOutageShowsAndTheQuestionStaysInItsField() throws Exception {
+    open("stranded", replaced(server(), "10_000", "3000"));
+    worker(ECHOING_MODEL);
+    ask("a");
+    awaitMessages("a", "(a)");
+
+    single.master().process().kill();
+    try {
+      page.waitForSelector("[role=status]:text('Reconnecting')");
+      submit("b");
+      assertThat(page.inputValue("input")).isEqualTo("b");
+      page.waitForSelector("[role=alert]:has-text('no response from')");
+      assertThat(page.inputValue("input")).isEqualTo("b");
+    } finally {
+      single.master().start();
+      single.master().awaitReady();
+    }
+    page.waitForSelector("[role=status]:empty", ATTACHED);
+
+    page.context().setOffline(true);
+    page.click("#ask");
+    page.waitForSelector("[role=alert]:text('Failed to fetch')");
+    page.context().setOffline(false);
+    page.click("#ask");
+    awaitMessages("a", "(a)", "b", "(a,(a),b)");
+    awaitAsked("b");
+    assertThat(page.inputValue("input")).isEmpty();
+  }
+
+  @Test
+  void aQuestionOrAnEditWhoseResponseIsLostIsStoredOnce() throws Exception {
+    open("repeater", server());
+    loseNextResponse(() -> submit("a"));
+    page.click("#ask"); // in a new chat, and before the answer
+    awaitAsked("a");
+    Program worker = worker(ECHOING_MODEL);
+    awaitMessages("a", "(a)");
+
+    loseNextResponse(() -> submit("a"));
+    awaitMessages("a", "(a)", "a", "(a,(a),a)");
+    page.click("#ask"); // after the answer
+    page.waitForFunction("!document.querySelector('input').value");
+
+    loseNextResponse(() -> edit(1, "b"));
+    page.evaluate("() => { window.prompt = (title, offered) => offered; }");
+    page.locator("button:text-is('Edit')").last().click();
+    awaitMessages("a", "(a)", "b", "(a,(a),b)");
+    awaitIdlePool();
+    assertThat(streams("chats/repeater/")).hasSize(2);
+    assertThat(worker.drain()).containsExactly("a", "a", "b");
   }
 
   @Test
@@ -326,14 +414,16 @@ class ChatsGuideIT {
     assertThat(page.inputValue("input")).isEqualTo("b");
 
     page.click("#ask");
-    page.fill("input", "c");
+    page.locator("input").press("End");
+    page.locator("input").pressSequentially(" c");
     page.waitForCondition(() -> held.size() == 2);
     held.getLast().fulfill(new Route.FulfillOptions().setStatus(500).setBody("no server"));
     page.waitForSelector("[role=alert]:text('no server')");
     assertThat(page.inputValue("input")).isEqualTo("b c");
 
     page.click("#ask");
-    page.fill("input", "d");
+    page.locator("input").press("End");
+    page.locator("input").pressSequentially("d");
     page.waitForCondition(() -> held.size() == 3);
     assertNoError();
     held.getLast().resume();
@@ -369,6 +459,11 @@ class ChatsGuideIT {
     page.evaluate("document.querySelector('#older').scrollIntoView()");
     awaitMessages(texts.toArray(String[]::new));
     assertThat(page.locator("#older").count()).isZero();
+
+    ask("https://example.org/" + "x".repeat(300));
+    assertThat(Chromium.isInView(page.locator("#waiting"))).isTrue();
+    assertThat(page.locator("main").evaluate("(main) => main.scrollWidth - main.clientWidth"))
+        .isEqualTo(0);
   }
 
   @Test
@@ -400,7 +495,8 @@ class ChatsGuideIT {
     assertThat(streams("answers/many/")).singleElement().asString().contains(staying);
 
     page.navigate(deleted);
-    page.waitForSelector("[role=alert]:has-text('404')");
+    page.waitForSelector("main:text-is('This chat no longer exists.')");
+    assertThat(chat()).as("the next question begins a new chat").isEmpty();
     page.click("li a[href='#" + staying + "']");
     awaitMessages("stay", "(stay)");
     assertNoError();
@@ -463,6 +559,7 @@ class ChatsGuideIT {
     user.get("/v1/stream/" + other).expect(403);
     post("/keep", Map.of("chat", "../anna/x")).expect(400);
     post("/ask", Map.of("text", " ")).expect(400);
+    post("/ask", Map.of("id", "a/b", "text", "Hi")).expect(400);
     post("/ask", Map.of("chat", "absent", "text", "Hi")).expect(404);
     post("/ask", "ann/x", Map.of("text", "Hi")).expect(400);
 
@@ -521,12 +618,24 @@ class ChatsGuideIT {
     return () -> page.unroute(urls);
   }
 
+  /** Lets the server store the action's question, and drops its response. */
+  private void loseNextResponse(Runnable action) {
+    List<Route> held = new ArrayList<>();
+    page.route("**/ask?*", held::add);
+    action.run();
+    page.waitForCondition(() -> !held.isEmpty());
+    assertThat(held.getFirst().fetch().status()).isEqualTo(200);
+    held.getFirst().abort();
+    page.unroute("**/ask?*");
+    page.waitForSelector("#ask:enabled");
+  }
+
   private void open(String name, String server) throws IOException {
     customer = name;
     Path html =
         Files.writeString(
             secret.resolveSibling("page.html"),
-            replaced(printed("The page", "html", 0), "http://localhost:8080", "" + node.url()));
+            replaced(printed("The page", "html", 0), PRINTED_URLS, urls()));
     start("server.mjs", server, "cp '%s' '%s' .".formatted(secret, html));
     Wait.until("the server listens", PATIENCE, () -> site.get("/replog/index.js").status() == 200);
     page = chromium.open(URI.create(site.url() + "/?customer=" + name), 800, ColorScheme.LIGHT);
@@ -541,9 +650,13 @@ class ChatsGuideIT {
     return printed("The worker", "js", 0);
   }
 
-  /** Starts a worker that waits for the model's next token as long as a test may take. */
+  /** Returns a worker that waits for the model's next token as long as a test may take. */
+  private static String patientWorker() throws IOException {
+    return replaced(printedWorker(), "30_000", "400_000");
+  }
+
   private Program worker(String model) throws IOException {
-    return worker(replaced(printedWorker(), "30_000", "400_000"), model);
+    return worker(patientWorker(), model);
   }
 
   private Program worker(String source, String model) throws IOException {
@@ -555,7 +668,11 @@ class ChatsGuideIT {
     return programs.start(
         file,
         source,
-        "%s; REPLOG_URL=%s REPLOG_TOKEN=%s exec node %s".formatted(setup, node.url(), TOKEN, file));
+        "%s; REPLOG_URL=%s REPLOG_TOKEN=%s exec node %s".formatted(setup, urls(), TOKEN, file));
+  }
+
+  private String urls() {
+    return cluster.masters().stream().map(master -> "" + master.url()).collect(joining(","));
   }
 
   private static void signal(String name, Program program) {
@@ -568,9 +685,17 @@ class ChatsGuideIT {
   }
 
   private void ask(String text) {
+    submit(text);
+    awaitAsked(text);
+  }
+
+  private void submit(String text) {
     page.waitForLoadState();
     page.fill("input", text);
     page.press("input", "Enter");
+  }
+
+  private void awaitAsked(String text) {
     page.waitForFunction(
         "(text) => [...document.querySelectorAll('.question')].at(-1)?.textContent === text"
             + " && !document.querySelector('#ask').disabled",
@@ -597,7 +722,7 @@ class ChatsGuideIT {
     page.waitForFunction("(count) => document.querySelectorAll('li').length === count", count);
   }
 
-  private static void awaitIdlePool() {
+  private void awaitIdlePool() {
     Wait.until(
         "the workers have finished every job",
         PATIENCE,
@@ -609,7 +734,9 @@ class ChatsGuideIT {
   }
 
   private static Answer post(String path, String customer, Map<String, String> body) {
-    return site.post(path + "?customer=" + customer, Json.object(body));
+    Map<String, String> fields = new HashMap<>(body);
+    fields.putIfAbsent("id", "1-" + UUID.randomUUID());
+    return site.post(path + "?customer=" + customer, Json.object(fields));
   }
 
   private String chat() {
@@ -628,7 +755,7 @@ class ChatsGuideIT {
     return node.get("/v1/stream/" + events().get(1).text("stream")).expect(200);
   }
 
-  private static List<String> streams(String prefix) {
+  private List<String> streams(String prefix) {
     return node.get("/v1/streams?prefix=" + prefix).expect(200).json().list("streams").stream()
         .map(stream -> stream.text("name"))
         .toList();

@@ -44,7 +44,7 @@ export class Backend {
     if (path === "/login") return this.logIn(field("name", 20).trim().toLowerCase(), field("password", 200));
     const user = this.sessions.get(form.get("session") ?? "");
     if (!user) throw new Refusal("Please sign in");
-    if (path === "/token") return { name: user.name, inbox: user.inbox, masters: this.masters, token: await this.sign(user) };
+    if (path === "/token") return { inbox: user.inbox, masters: this.masters, token: await this.sign(user) };
     if (path === "/rooms") return this.openRoom(field("title", 40), [user.name, ...(form.get("guests")?.toLowerCase().match(/[^\s,]+/g) ?? [])]);
     if (path === "/messages") return this.say(user, field("room", 100), field("text", 2000), field("id", 36));
     throw new Refusal("Unknown request");
@@ -68,7 +68,7 @@ export class Backend {
     }
     const session = randomUUID();
     this.sessions.set(session, user);
-    return { session };
+    return { session, name };
   }
 
   /** @param {User} user */

@@ -16,7 +16,7 @@ const rooms = new Map();
 const outbox = new Outbox((draft) => backend("/messages", draft), showProgress);
 /** @type {string} */
 let current = sessionStorage.room ?? "";
-let [user, connection] = ["", "connecting"];
+let [connection, isConnected] = ["connecting", false];
 
 /**
  * @param {string} path
@@ -29,17 +29,50 @@ async function backend(path, fields = {}) {
   return response.json();
 }
 
+/**
+ * Asks the backend where to read, until it answers or the session has ended.
+ * @returns {Promise<{inbox: string, masters: string[]}>}
+ */
+async function locate() {
+  for (;;) {
+    try {
+      return await backend("/token");
+    } catch (error) {
+      if (error instanceof LoggedOutError) throw error;
+      showConnection(`connecting: ${/** @type {Error} */ (error).message}`);
+      await new Promise((wake) => setTimeout(wake, 1000));
+    }
+  }
+}
+
+/**
+ * Sends a poll, and shows whether its node serves. After a failure, the poll waits for no news, so an idle page recovers at once.
+ * @param {string} address
+ * @param {RequestInit} options
+ */
+async function poll(address, options) {
+  const url = new URL(address);
+  if (!isConnected) url.searchParams.set("wait", "0");
+  const response = await fetch(url, options).catch((error) => {
+    if (error.name !== "AbortError") showConnection("connecting");
+    throw error;
+  });
+  if (response.ok) showConnection(`connected to ${url.origin}`, true);
+  else if (response.status !== 401) showConnection("connecting");
+  return response;
+}
+
 async function follow() {
-  const { name, inbox, masters } = await backend("/token");
+  showLogin(false);
+  outbox.resume();
+  const { inbox, masters } = await locate();
   const client = new Client({
     urls: masters,
     token: async () => (await backend("/token")).token, // called again when the token has expired, or lacks a new room
-    onWarning: showConnection,
+    fetch: poll,
+    onWarning: () => {}, // poll shows each outage
   });
-  user = name;
-  outbox.resume();
-  byId("login").hidden = true;
-  byId("chat").hidden = false;
+  const onError = (/** @type {import("replog").ReplogError} */ error) => (error.stream ? report(error) : showConnection(`connecting: ${error.message}`));
   /** @type {Record<string, string>} */
   let offsets = { [inbox]: BEGINNING };
   // All tabs share six connections to a node, so a hidden tab pauses.
@@ -48,9 +81,8 @@ async function follow() {
     while (document.hidden) await visibilityChange();
     const hidden = new AbortController();
     visibilityChange().then(() => hidden.abort());
-    const follower = client.follow(offsets, { signal: hidden.signal, onError: report });
+    const follower = client.follow(offsets, { signal: hidden.signal, onError });
     for await (const { stream, values } of follower) {
-      showConnection(`connected to ${client.url}`);
       if (stream !== inbox) show(stream, /** @type {Message[]} */ (values));
       else {
         for (const invitation of /** @type {Invitation[]} */ (values)) {
@@ -109,15 +141,21 @@ function show(room, messages) {
   showUnread();
 }
 
+/** @param {boolean} isShown */
+function showLogin(isShown) {
+  byId("login").hidden = !isShown;
+  byId("chat").hidden = isShown;
+}
+
 /** @param {string} text */
-function showConnection(text) {
-  connection = text;
+function showConnection(text, isServed = false) {
+  [connection, isConnected] = [text, isServed];
   showStatus();
 }
 
 function showStatus() {
   const count = outbox.entries.length;
-  byId("status").textContent = `${user}, ${count === 0 ? connection : count === 1 ? "1 message is waiting" : `${count} messages are waiting`}`;
+  byId("status").textContent = `${sessionStorage.user}, ${count === 0 ? connection : count === 1 ? "1 message is waiting" : `${count} messages are waiting`}`;
 }
 
 /** Shows the messages that wait, each with its failure. */
@@ -161,14 +199,15 @@ onSubmit("say", async ({ text }) => {
 });
 onSubmit("open", async (fields) => choose((await backend("/rooms", fields)).room));
 onSubmit("login", async (fields) => {
-  const { session } = await backend("/login", fields);
-  sessionStorage.clear(); // the room and the messages of an earlier user
-  sessionStorage.session = session;
+  const { session, name } = await backend("/login", fields);
+  if (name !== sessionStorage.user) sessionStorage.clear(); // the room and the messages of another user
+  Object.assign(sessionStorage, { session, user: name });
   location.reload();
 });
 if (sessionStorage.session) {
   follow().catch((error) => {
-    byId("status").textContent = "Not connected";
+    showConnection("not connected");
+    showLogin(error instanceof LoggedOutError);
     report(error);
   });
 }

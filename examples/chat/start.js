@@ -63,10 +63,12 @@ const nodes = spawn(
       REPLOG_AUTH_JWT_SECRET_FILE: save("jwt-secret", jwtSecret),
       REPLOG_AUTH_TOKENS_FILE: save("tokens", `backend append ${backendToken}`, `bots append ${botToken} streams=rooms/`, `viewer read ${viewerToken}`),
     },
-    stdio: ["ignore", "pipe", "inherit"],
+    stdio: ["ignore", "pipe", "pipe"],
   },
 );
-nodes.on("exit", (code) => process.exit(code ?? 1));
+// The command suggests curl lines without a token, which these nodes would refuse.
+createInterface(nodes.stderr).on("line", (line) => /^(Try:|To slow down| +curl )/.test(line) || console.error(line));
+nodes.on("close", (code) => process.exit(code ?? 1));
 for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => nodes.kill());
 process.on("exit", () => {
   nodes.kill();

@@ -106,7 +106,10 @@ public class ChatExampleIT {
       assertThat(ada.locator("nav button").count()).isEqualTo(1 + ROOMS);
       assertThat(ada.textContent("#status"))
           .isEqualTo("ada, connected to " + TestNode.url(port + 2));
-      assertThat(directory.resolve("output")).content().doesNotContain("eyJ");
+      assertThat(directory.resolve("output"))
+          .content()
+          .contains("is ready")
+          .doesNotContain("eyJ", "curl");
       for (Page page : List.of(ada, bob)) {
         assertThat(page.textContent("#error")).isEmpty();
         Chromium.assertAccessible(page, "the chat");
@@ -155,9 +158,7 @@ public class ChatExampleIT {
       assertThat(bob.locator("#lines p").allTextContents())
           .containsExactly("bobone", "bobtwo", "bob" + MARKUP, "bobfour");
 
-      bob.route(
-          "**/messages",
-          route -> route.fulfill(new Route.FulfillOptions().setStatus(500).setBody("No backend")));
+      fail(bob, "**/messages");
       List.of("discarded", "five").forEach(text -> type(bob, text));
       bob.waitForSelector("#waiting .failed");
       assertWaiting(bob, "discardednot confirmed: No backendTry againDiscard", "fivewaiting");
@@ -179,14 +180,51 @@ public class ChatExampleIT {
         Files.exists(PrintedPrograms.LIBRARIES), "src/build/outside-clients has not found Node.js");
     try (Chromium browser = Chromium.start()) {
       int port = Ports.free(5);
-      start(port);
+      long master = start(port);
       Page ada = signIn(browser.open(TestNode.url(port), 800, ColorScheme.LIGHT), "ada");
       Page bob = signIn(browser.open(TestNode.url(port), 360, ColorScheme.DARK), "bob");
       assertAMistypedGuestKeepsTheForm(bob);
       assertARefusedMessageBlocksNoOther(bob);
       assertOnlyAReaderAtTheEndFollowsTheNews(ada, bob);
       assertAReloadMarksOnlyUnreadRooms(ada, bob);
+      assertAWaitingMessageSurvivesAFailedTokenAndANewLogin(bob);
+      assertAnIdlePageShowsItsPresentConnection(ada, master, port);
     }
+  }
+
+  private static void assertAWaitingMessageSurvivesAFailedTokenAndANewLogin(Page bob) {
+    fail(bob, "**/messages");
+    type(bob, "kept");
+    bob.waitForSelector("#waiting .failed");
+    fail(bob, "**/token");
+    bob.waitForResponse("**/token", bob::reload);
+    bob.waitForSelector("#waiting .failed:has-text('kept')");
+    assertThat(bob.isVisible("#login")).isFalse();
+    bob.unroute("**/token");
+    bob.waitForSelector("#lines p:has-text('news')");
+
+    bob.evaluate("sessionStorage.session = 'ended'");
+    bob.waitForSelector("#login");
+    bob.unroute("**/messages");
+    signIn(bob, "bob").waitForSelector("#lines p:has-text('kept')");
+    assertThat(bob.locator("#lines p:has-text('kept')").count()).isOne();
+  }
+
+  private static void assertAnIdlePageShowsItsPresentConnection(Page ada, long master, int port) {
+    fail(ada, "**/token");
+    ada.waitForSelector("#status:has-text('No backend')");
+    ada.unroute("**/token");
+    ada.waitForSelector("#status:text-is('ada, connected to " + TestNode.url(port + 1) + "')");
+    assertThat(ada.textContent("#error")).isEmpty();
+
+    assertThat(ProcessHandle.of(master).orElseThrow().destroyForcibly()).isTrue();
+    ada.waitForSelector("#status:text-is('ada, connected to " + TestNode.url(port + 2) + "')");
+  }
+
+  private static void fail(Page page, String urls) {
+    page.route(
+        urls,
+        route -> route.fulfill(new Route.FulfillOptions().setStatus(500).setBody("No backend")));
   }
 
   private static void assertAMistypedGuestKeepsTheForm(Page bob) {

@@ -40,6 +40,12 @@ final class ShortPrograms {
               app({}, lambda status, headers: print(status, client.read("chat/42").values))
               """,
               "204 No Content \\[\\{'text': 'Hi'}]"),
+          new Case(
+              "../README.md",
+              "Named streams",
+              "python",
+              "PROGRAM",
+              "(?s).*\\['orders/7', 'stock/lamp'].*shipping \\['lamp']"),
           new Case("use/clients.md", "Node", "js", "PROGRAM", "\\[ \\{ text: 'Hi' } ]"),
           new Case(
               "use/clients.md",

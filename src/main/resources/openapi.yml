@@ -1495,6 +1495,16 @@ paths:
           in: query
           description: "With state: the field next of the previous page"
           schema: {type: string}
+        - &poolOrder
+          name: order
+          in: query
+          description: "With state=deferred, and without after: shows the 100 streams that are due next, in that order"
+          schema: {type: string, enum: [due]}
+        - &poolStream
+          name: stream
+          in: query
+          description: "Without state: shows only this stream in behind, if it has work. Its name must begin with the prefix"
+          schema: {type: string}
       responses:
         "200": &pool
           description: The pool, with behind
@@ -2114,6 +2124,8 @@ paths:
         - *poolPrefix
         - *poolState
         - *poolAfter
+        - *poolOrder
+        - *poolStream
       responses:
         "200": *pool
         "400": {$ref: "#/components/responses/InvalidRequest"}

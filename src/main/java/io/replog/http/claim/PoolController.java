@@ -63,11 +63,20 @@ final class PoolController {
 
   @Get(StreamPath.POOLS + "/{reader:.*}")
   CompletableFuture<HttpResponse<?>> view(HttpRequest<?> request) {
-    QueryParameters query = QueryParameters.of(request, List.of("prefix", "state", "after"));
+    QueryParameters query =
+        QueryParameters.of(request, List.of("prefix", "state", "after", "order", "stream"));
     PoolView.Name pool = poolOf(request, query);
     PoolView.Filter filter = filterOf(query);
     RequestAuthenticator.requireReach(ClientConnection.of(request).caller(), pool.prefix());
-    return ask(request, onOutcome -> claims.view(pool.reader(), pool.prefix(), filter, onOutcome));
+    String stream = query.text("stream");
+    if (stream == null) {
+      return ask(
+          request, onOutcome -> claims.view(pool.reader(), pool.prefix(), filter, onOutcome));
+    } else if (filter != null || !stream.startsWith(pool.prefix())) {
+      throw ProblemException.invalid(
+          "parameter \"stream\" must begin with the prefix, and excludes \"state\"");
+    }
+    return ask(request, onOutcome -> claims.viewStream(pool, stream, onOutcome));
   }
 
   @Delete(StreamPath.POOLS + "/{reader:.*}")
@@ -84,7 +93,7 @@ final class PoolController {
   }
 
   private static PoolView.@Nullable Filter filterOf(QueryParameters query) {
-    if (!query.has("state") && !query.has("after")) {
+    if (!query.has("state") && !query.has("after") && !query.has("order")) {
       return null;
     }
     PoolView.State state =
@@ -96,7 +105,16 @@ final class PoolController {
               throw ProblemException.invalid(
                   "parameter \"state\" must be failing, deferred or parked");
         };
-    return new PoolView.Filter(state, Objects.requireNonNullElse(query.text("after"), ""));
+    boolean isByDueTime = query.has("order");
+    if (isByDueTime
+        && (!"due".equals(query.text("order"))
+            || state != PoolView.State.DEFERRED
+            || query.has("after"))) {
+      throw ProblemException.invalid(
+          "parameter \"order\" must be due, needs state=deferred, and excludes \"after\"");
+    }
+    return new PoolView.Filter(
+        state, Objects.requireNonNullElse(query.text("after"), ""), isByDueTime);
   }
 
   private CompletableFuture<HttpResponse<?>> ask(

@@ -101,7 +101,7 @@ final class NodeProxyController {
 
   @Get("/v1/pools/{reader:.*}")
   CompletableFuture<HttpResponse<?>> pool(HttpRequest<?> request, @PathVariable String id) {
-    List<String> names = List.of("prefix", "state", "after");
+    List<String> names = List.of("prefix", "state", "after", "order", "stream");
     QueryParameters.of(request, names);
     String reader = StreamPath.claimant(POOL, relayedPath(request));
     // QueryParameters takes an empty prefix, which stands for all streams, for no value

@@ -145,6 +145,11 @@ public final class Claims {
     whenConfirmed(onOutcome, () -> pools.view(reader, prefix, filter, onOutcome));
   }
 
+  /** Shows a pool with only one stream, whose name must have the pool's prefix. */
+  public void viewStream(PoolView.Name pool, String stream, Consumer<PoolView.Outcome> onOutcome) {
+    whenConfirmed(onOutcome, () -> pools.viewStream(pool, stream, onOutcome));
+  }
+
   /**
    * Shows the pools that workers have claimed from, and the readers that are behind without one.
    */

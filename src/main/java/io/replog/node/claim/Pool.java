@@ -288,6 +288,9 @@ final class Pool {
   /** Returns the view with what a {@link Search} has found, and the failures that no row has. */
   PoolView.Details details(
       PoolView.Filter filter, List<String> inRows, StreamApi streams, Leases leases) {
+    if (filter.isByDueTime()) {
+      return details(inRows, streams, leases);
+    }
     Stream<String> inMemory =
         failingInMemory.stream()
             .filter(name -> filter.state() == State.FAILING && name.compareTo(filter.after()) > 0)
@@ -297,6 +300,12 @@ final class Pool {
         requireNonNull(totals()),
         describe(found.stream(), streams, leases).toList(),
         found.size() > Backlog.SHOWN ? found.get(Backlog.SHOWN - 1) : null);
+  }
+
+  /** Returns the view with those of these streams that have work. */
+  PoolView.Details details(List<String> names, StreamApi streams, Leases leases) {
+    return new PoolView.Details(
+        requireNonNull(totals()), describe(names.stream(), streams, leases).toList(), null);
   }
 
   private Stream<Behind> describe(Stream<String> names, StreamApi streams, Leases leases) {

@@ -38,8 +38,14 @@ public final class PoolView {
    *
    * @param state {@code FAILING}, {@code DEFERRED} or {@code PARKED}
    * @param after the last name of the previous page, or empty
+   * @param isByDueTime whether the view instead has the streams that are due next, in that order
+   *     and without a further page
    */
-  public record Filter(State state, String after) {}
+  public record Filter(State state, String after, boolean isByDueTime) {
+    public Filter(State state, String after) {
+      this(state, after, false);
+    }
+  }
 
   /**
    * One pool. Without a {@link Filter}, its failing and parked streams come first, and then those

@@ -132,6 +132,20 @@ final class Pools implements Iterable<Pool> {
     show(pool);
   }
 
+  /** Shows a pool with only one stream, whose name must have the prefix. */
+  void viewStream(PoolView.Name name, String stream, Consumer<PoolView.Outcome> onOutcome) {
+    Pool pool = findOrAdd(name.reader(), name.prefix());
+    view(
+        name.reader(),
+        name.prefix(),
+        null,
+        outcome ->
+            onOutcome.accept(
+                pool != null && outcome instanceof PoolView.Details
+                    ? pool.details(List.of(stream), node.streams(), leases)
+                    : outcome));
+  }
+
   /** Returns the pools that workers have claimed from, once their first scan has ended. */
   List<PoolView.Totals> totals() {
     return pools.stream()

@@ -2,16 +2,16 @@ package io.replog.node.claim;
 
 import io.replog.core.stream.StreamRow;
 import io.replog.node.claim.Cutoff.Work;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 
-/** Finds one page of the streams of a pool that have a state. Scans go in the order of names. */
+/** Finds one page of the streams of a pool that have a state. */
 final class Search implements Scan {
   private final String reader;
   private final PoolView.Filter filter;
   private final Consumer<List<String>> onFound;
-  private final List<String> found = new ArrayList<>();
+  private final TreeSet<Cutoff> found = new TreeSet<>();
 
   /**
    * @param onFound gets one name more than a page has, if there is a further page
@@ -31,13 +31,19 @@ final class Search implements Scan {
           case FAILING -> work.isBacklog() && row.job(reader).attempts() > 0;
           case WAITING, RUNNING, GONE -> throw new IllegalArgumentException("no row has " + filter);
         };
-    if (matches && found.size() <= Backlog.SHOWN && row.name().compareTo(filter.after()) > 0) {
-      found.add(row.name());
+    if (matches && row.name().compareTo(filter.after()) > 0) {
+      Cutoff place = filter.isByDueTime() ? Cutoff.of(reader, row) : new Cutoff(0, row.name());
+      if (found.size() <= Backlog.SHOWN) {
+        found.add(place);
+      } else if (place.compareTo(found.getLast()) < 0) {
+        found.add(place);
+        found.removeLast();
+      }
     }
   }
 
   @Override
   public Runnable result() {
-    return () -> onFound.accept(found);
+    return () -> onFound.accept(found.stream().map(Cutoff::name).toList());
   }
 }

@@ -138,6 +138,25 @@ class LeaseRouteTest {
         .asInstanceOf(LIST)
         .singleElement(MAP)
         .contains(entry("name", "orders/200"), entry("state", "parked"), entry("error", "no item"));
+    assertThat(api.get(POOL + "&stream=orders/200").json().get("behind"))
+        .asInstanceOf(LIST)
+        .singleElement(MAP)
+        .contains(entry("name", "orders/200"), entry("state", "parked"));
+    assertThat(api.get(POOL + "&stream=orders/none").json()).containsEntry("behind", List.of());
+  }
+
+  @Test
+  void aPoolRefusesAStreamOutsideItsPrefixAndParametersThatExcludeEachOther() {
+    for (String query :
+        List.of(
+            "stream=mail/1",
+            "stream=orders/7&state=parked",
+            "order=due",
+            "order=due&state=parked",
+            "order=name&state=deferred",
+            "order=due&state=deferred&after=orders/1")) {
+      assertThat(api.get(POOL + "&" + query).problem()).as(query).isEqualTo("invalid-request");
+    }
   }
 
   @Test

@@ -1,16 +1,29 @@
 // The form that appends messages, and the list of the latest appends with their results.
 import { byId, h, ms, option, say, setOption, short, show } from './dom.js';
-import { cluster, leader, onCluster } from './cluster.js';
+import { cluster, copiesOf, leader, nodes, onCluster } from './cluster.js';
 import { mayChange } from './confirm.js';
-import { ask, json, linkTo, pause } from './nodes.js';
+import { ask, json, linkTo, pause, seen } from './nodes.js';
 import { open, refresh } from './timeline.js';
 
 const KEPT = 6;
+/** So many appends may hold a connection. All tabs of a browser share six connections to a node, and the page needs the others. */
+const MOST_CONNECTIONS = 2;
+/** An append keeps its connection for so many ms: if the page has found its entry, and otherwise. */
+const [HELD_WITH_ENTRY, HELD_WITHOUT_ENTRY] = [300, 3000];
+const COPIES_EVERY = 500;
+/** After so many ms, the page stops waiting for an append that has neither a connection nor an entry. */
+const LONGEST_SEARCH = 30_000;
 // an example fits into one line of a projector's log
 const COLORS = ['red', 'blue', 'gold', 'pink', 'gray', 'teal', 'tan'];
 const ANIMALS = ['fox', 'owl', 'cat', 'bee', 'elk', 'hen', 'yak', 'ant'];
 
 const attempts = [];
+/** The appends that hold a connection, the oldest first. */
+const connected = new Set();
+/** Each message tells the other tabs that this one sends an append. */
+const tabs = new BroadcastChannel('replog-appends');
+/** Resolves when the newest append has its connection. */
+let turn = Promise.resolve();
 let number = 0;
 let examples = Math.floor(Math.random() * COLORS.length * ANIMALS.length);
 
@@ -25,19 +38,24 @@ function newKey() {
   return `dashboard-${[...bytes].map((byte) => byte.toString(16).padStart(2, '0')).join('')}`;
 }
 
-/** Finds the sequence of a waiting append: reads the log until an entry has its idempotency key. */
-async function find(attempt, from) {
-  let next = from;
-  while (attempt.state === 'waiting' && attempt.sequence === null) {
-    try {
-      const { body } = await ask(leader(), `messages?from=${next}&limit=100&show=messages`, { headers: { Accept: 'application/x-ndjson' } });
-      for (const entry of body) {
-        next = entry.sequence + 1;
-        if (entry.key === attempt.key) found(attempt, entry);
-      }
-    } catch {
-      await pause(300); // the response to the append also has the sequence
+/** Reads the next part of the log, and looks for the entry with the idempotency key of a waiting append. */
+async function search(attempt) {
+  try {
+    const { body } = await ask(leader(), `messages?from=${attempt.searchFrom}&limit=100&show=messages`, { headers: { Accept: 'application/x-ndjson' } });
+    for (const entry of body) {
+      attempt.searchFrom = entry.sequence + 1;
+      if (entry.key === attempt.key) found(attempt, entry);
     }
+  } catch {
+    await pause(300); // the caller tries again
+  }
+}
+
+/** Finds the sequence of an append while it holds a connection. */
+async function find(attempt) {
+  attempt.searchFrom = (cluster.lead?.lastSequence ?? 0) + 1;
+  while (connected.has(attempt) && attempt.sequence === null) {
+    await search(attempt);
     await pause(100);
   }
 }
@@ -80,24 +98,81 @@ function chosenAppend(message, key) {
 /** Whether the log may have the message of an append without a result. */
 const isOpen = ({ state, status }) => state === 'left' || (state === 'refused' && [0, 500, 502, 504].includes(status));
 
-/** Resolves to the attempt once it has ended. */
+/** Ends the request of an append soon. Its message stays in the log. */
+async function disconnect(attempt) {
+  const heldMs = () => (attempt.sequence === null ? HELD_WITHOUT_ENTRY : HELD_WITH_ENTRY);
+  while (connected.has(attempt) && performance.now() - attempt.sentAt < heldMs()) await pause(20);
+  if (connected.delete(attempt)) attempt.request.abort();
+}
+
+/** Waits until an append may be sent. It takes the connection of the oldest one if necessary. */
+function connect(attempt) {
+  turn = turn.then(async () => {
+    tabs.postMessage(null);
+    if (connected.size >= MOST_CONNECTIONS) await disconnect(connected.values().next().value);
+    attempt.sentAt = performance.now();
+    connected.add(attempt);
+  });
+  return turn;
+}
+
+/** Ends the wait of an append that has given up its connection, if the master's record of the entry allows it. */
+async function checkCopies(attempt) {
+  try {
+    const { body } = await ask(leader(), `messages/${attempt.sequence}`);
+    const isVoter = ({ node }) => nodes().find(({ id }) => id === node)?.voting !== false;
+    const copies = (body.copies ?? []).filter(isVoter).filter((copy) => (attempt.j ? copy.durable : copy.stored)).length;
+    if (body.epoch !== attempt.epoch) endWait(attempt, 'left');
+    else if (copies >= (copiesOf(attempt.w) ?? Infinity)) endWait(attempt, 'met');
+  } catch (refused) {
+    if (refused.status >= 400 && refused.status < 500) endWait(attempt, 'left'); // else the next round asks again
+  }
+}
+
+/** One loop serves all appends that wait without a connection. */
+async function followCopies() {
+  for (;;) {
+    await seen();
+    for (const attempt of attempts.filter((one) => one.state === 'waiting' && one.request.signal.aborted)) {
+      if (attempt.sequence === null) await search(attempt);
+      if (attempt.sequence !== null) await checkCopies(attempt);
+      const limitMs = Math.min(attempt.timeoutMs ?? Infinity, attempt.sequence === null ? LONGEST_SEARCH : Infinity);
+      // the number of copies does not tell whether a write concern such as "certified" is met
+      if (performance.now() - attempt.sentAt > limitMs || Number.isNaN(copiesOf(attempt.w))) endWait(attempt, 'left');
+    }
+    await pause(COPIES_EVERY);
+  }
+}
+
+/** Ends an append without a response, in the state "met" or "left". */
+function endWait(attempt, state) {
+  if (attempt?.state !== 'waiting') return;
+  Object.assign(attempt, { state, took: performance.now() - attempt.began });
+  attempt.request.abort();
+  say(state === 'met' ? `entry ${attempt.sequence} has its copies` : 'no longer waiting; the message stays in the log');
+  draw();
+  refresh(attempt);
+}
+
+/** Resolves to the attempt once its request has ended. */
 async function send({ message, key, w, j, timeoutMs }) {
   const attempt = {
     number: ++number, message, key, w, j, timeoutMs,
-    began: performance.now(), state: 'waiting', sequence: null, status: null, took: null, why: null, rolledBack: false, stop: new AbortController(),
-    isRepetition: false,
+    began: performance.now(), state: 'waiting', sequence: null, status: null, took: null, why: null, rolledBack: false, request: new AbortController(),
+    isRepetition: false, sentAt: null, searchFrom: null,
   };
   attempts.unshift(attempt);
   while (attempts.length > KEPT && attempts.at(-1).state !== 'waiting') attempts.pop();
   draw();
-  find(attempt, (cluster.lead?.lastSequence ?? 0) + 1);
+  await connect(attempt);
+  find(attempt);
   const request = json('POST', {
     message, w: /^\d+$/.test(w) ? Number(w) : w, j: attempt.j, ...(attempt.timeoutMs === null ? {} : { timeoutMs: attempt.timeoutMs }),
   });
   // the node reads the header as UTF-8, and fetch takes one character for each byte
   request.headers['Idempotency-Key'] = Array.from(new TextEncoder().encode(key), (byte) => String.fromCharCode(byte)).join('');
   try {
-    const { status, headers, body } = await ask(null, 'messages', { ...request, signal: attempt.stop.signal });
+    const { status, headers, body } = await ask(null, 'messages', { ...request, signal: attempt.request.signal });
     attempt.took = performance.now() - attempt.began;
     attempt.state = 'answered';
     attempt.status = status;
@@ -106,13 +181,13 @@ async function send({ message, key, w, j, timeoutMs }) {
     if (attempt.isRepetition) say(`a repetition of entry ${body.sequence}; the master has appended nothing`);
     else say(status === 201 ? `entry ${body.sequence} answered after ${ms(attempt.took)}` : `entry ${body.sequence} is in the log; w was not met in time`);
   } catch (refused) {
-    attempt.took = performance.now() - attempt.began;
-    attempt.state = refused.name === 'AbortError' ? 'left' : 'refused';
-    attempt.status = refused.status ?? null;
-    attempt.why = refused.message;
-    if (refused.name === 'unknown-outcome' && refused.problem.sequence) found(attempt, refused.problem);
-    say(attempt.state === 'left' ? 'no longer waiting; the message stays in the log' : `refused: ${refused.message}`);
+    if (refused.name !== 'AbortError') {
+      Object.assign(attempt, { state: 'refused', took: performance.now() - attempt.began, status: refused.status ?? null, why: refused.message });
+      if (refused.name === 'unknown-outcome' && refused.problem.sequence) found(attempt, refused.problem);
+      say(`refused: ${refused.message}`);
+    }
   }
+  connected.delete(attempt);
   draw();
   refresh(attempt);
   return attempt;
@@ -173,6 +248,7 @@ function answer(attempt) {
     answered: () => attempt.status === 201
       ? [h('span', { class: 'ok' }, '✓ 201'), attempt.isRepetition ? ' a repetition, no new entry' : ` after ${ms(attempt.took)}`]
       : [h('span', { class: 'warn' }, '! 202'), attempt.isRepetition && ' a repetition,', ' w not met in time'],
+    met: () => [h('span', { class: 'ok' }, '✓ has its copies'), ` after ${ms(attempt.took)}`],
     left: () => [h('span', { class: 'warn' }, 'no longer waiting')],
     refused: () => [h('span', { class: 'bad' }, `✕ ${attempt.status || 'no answer'}`), ` ${attempt.why}`],
     rolledBack: () => [h('span', { class: 'bad' }, '✕ lost'), attempt.status ? ` after the answer ${attempt.status}` : null],
@@ -189,9 +265,10 @@ let chosen = option('w');
 
 /** Offers a write concern for each possible number of copies, "majority" and "all". */
 function choices() {
-  const copies = Math.max(cluster.lead?.quorum?.copies ?? 0, 1);
+  const master = cluster.lead ?? cluster.lastLead;
+  const copies = master?.quorum?.copies ?? (/^[1-9]$/.test(chosen) ? Number(chosen) : 1);
   const root = byId('w');
-  const preset = String(cluster.lead?.appendDefaults?.w ?? 'all');
+  const preset = String(master?.appendDefaults?.w ?? 'all');
   const values = [...new Set([...Array.from({ length: Math.min(copies, 7) }, (_, i) => String(i + 1)), 'majority', 'all', preset])];
   if (root.dataset.values === values.join() + preset) return;
   root.dataset.values = values.join() + preset;
@@ -230,10 +307,12 @@ export function start() {
     event.preventDefault();
     submit();
   });
+  // the first click of a double click has emptied the form
+  byId('send').addEventListener('click', (event) => event.detail > 1 && event.preventDefault());
   byId('message').addEventListener('keydown', (event) => {
     if (event.key === 'Enter' && !event.shiftKey && !event.isComposing) {
       event.preventDefault();
-      byId('append').requestSubmit();
+      if (!event.repeat) byId('append').requestSubmit();
     }
   });
   byId('w').addEventListener('change', (event) => {
@@ -243,7 +322,7 @@ export function start() {
   byId('example').addEventListener('click', () => mayChange() && send(chosenAppend(example(), newKey())));
   byId('answers').addEventListener('click', (event) => {
     const of = (name) => attempts.find((attempt) => String(attempt.number) === event.target.dataset[name]);
-    if (event.target.dataset.stop) of('stop')?.stop.abort();
+    if (event.target.dataset.stop) endWait(of('stop'), 'left');
     if (event.target.dataset.repeat && mayChange()) repeat(of('repeat'));
     const attempt = event.target.dataset.open ? of('open') : null;
     if (!attempt) return;
@@ -262,6 +341,8 @@ export function start() {
       if (live) live.textContent = ms(performance.now() - attempt.began);
     }
   }, 200);
+  tabs.onmessage = () => connected.forEach(disconnect);
+  followCopies();
   choices();
   draw();
 }

@@ -18,10 +18,10 @@ const HEADS = [['appended', 'sequenced'], ['sent', 'sent'], ['stored', 'stored: 
   ['durable', 'durable: on its disk'], ['retried', 'sent again']];
 
 /**
- * The shown entry: {sequence, attempt, chosen, record, failed, lost, isFrozen, began, sent}. attempt is null
+ * The shown entry: {sequence, attempt, chosen, record, failed, lost, isFrozen, began, sent, failure}. attempt is null
  * unless this page appended the entry; chosen is false if the page shows the newest entry by itself;
  * lost tells that the log of a new master does not have the entry; isFrozen, that only this page
- * still has its times, which therefore get no further events.
+ * still has its times, which therefore get no further events. failure is a later append of this page that was refused.
  */
 let shown = null;
 /** The last entry of the active master when this page last looked. */
@@ -45,9 +45,10 @@ function openNewest() {
   if (newest > before && !shown?.chosen) open(newest, null, false);
 }
 
-/** Redraws the timeline if it shows this append. */
+/** Redraws the timeline if it shows this append, or the result of an earlier one that the user could take for this one's. */
 export function refresh(attempt) {
-  if (shown?.attempt === attempt) draw();
+  if (attempt.state === 'refused' && attempt.number > shown?.attempt?.number) shown.failure = attempt;
+  if (shown?.attempt === attempt || shown?.failure === attempt) draw();
 }
 
 const finished = ({ isFrozen, record }) => (isFrozen ? record.committed : record?.copies?.every((copy) => copy.durable));
@@ -116,11 +117,12 @@ function metAt(byNode, copies, j) {
 
 /**
  * The time and label of the response to the append. at is null while the time is unknown; the result
- * is null if this page did not append the entry, or if the append was refused or has repeated an earlier one.
+ * is null if this page did not append the entry, if the page has no response with its entry, if the append has
+ * repeated an earlier one, or if a later one was refused.
  */
 function answerOf(one, byNode) {
   const attempt = one.attempt;
-  if (!attempt || attempt.state === 'refused' || attempt.isRepetition) return null;
+  if (!attempt || ['refused', 'met'].includes(attempt.state) || attempt.isRepetition || (one.failure && attempt.state !== 'waiting')) return null;
   const copies = copiesOf(attempt.w);
   const known = copies === null ? undefined : metAt(byNode, copies, attempt.j);
   // a secondary that reconnects gets a later time for entries that it had
@@ -233,6 +235,10 @@ function headline(one, answer) {
     if (attempt.state === 'waiting') {
       const have = (record.copies ?? []).filter((copy) => (attempt.j ? copy.durable : copy.stored)).length;
       text.push(h('span', { class: 'verdict warn' }, `◌ waits: ${have} of ${answer?.copies ?? '?'} copies`));
+    } else if (one.failure) {
+      text.push(h('span', { class: 'verdict bad' }, `✕ a later append got ${one.failure.status || 'no answer'}`));
+    } else if (attempt.state === 'met') {
+      text.push(h('span', { class: 'verdict ok' }, `✓ has its copies after ${ms(attempt.took)}`));
     } else if (attempt.isRepetition) {
       text.push(h('span', { class: `verdict ${attempt.status === 201 ? 'ok' : 'warn'}` },
         `↻ answered ${attempt.status} as a repetition: the times are those of the first append`));

@@ -308,6 +308,7 @@ class DashboardIT {
     page.locator("#message").fill("another");
     page.locator("#send").click();
     assertThat(page.locator("#answers li").first()).containsText("422");
+    assertThat(page.locator(".verdict")).hasText("✕ a later append got 422");
     ignoreErrors(".*422.*");
 
     choose("all");
@@ -323,8 +324,9 @@ class DashboardIT {
   void messagesAreShownAsTextAndNotAsHtml() {
     String evil = "<img src=x onerror=alert(1)><script>alert(2)</script>";
     page.locator("#message").fill(evil);
-    page.locator("#send").click();
+    page.locator("#send").dblclick();
     long sequence = awaitAnswer("201");
+    assertThat(page.locator("#append-obstacle")).isHidden();
 
     assertThat(cells(sequence).first()).hasText(evil);
     assertThat(page.locator(".headline q")).hasText(Pattern.compile("<img.*"));

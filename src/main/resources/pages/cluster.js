@@ -87,39 +87,45 @@ const linksOf = (master) => (master.nodes ?? []).map(({ node, status, state }) =
   id: node, status, tone: status === 'UNHEALTHY' ? 'bad' : status === 'HEALTHY' && state === 'STREAMING' ? 'ok' : 'warn',
 }));
 
+/** The status that a document gives a node, or UNKNOWN if the document is old. */
+const statusBy = (document, status) => (performance.now() - askedAt.get(document) > LATE ? 'UNKNOWN' : status);
+
 /**
  * All known nodes, masters and standbys first: {id, role, status, state, voting, last, lag, url, epoch, self, risk, version}.
  * A master also has links; deposed tells that it believes to lead although another node does. While the
  * node of this page does not respond, only the ids and URLs of the other nodes are known.
  */
 export function nodes() {
-  const { own, lead } = cluster;
+  const { own, lead, lastLead } = cluster;
   if (!own) return [];
   const found = new Map();
   const add = (id, node) => found.set(id, { id, self: id === own.node, ...found.get(id), ...node });
+  if (own.role === 'SECONDARY' && !lead && lastLead) { // a secondary learns of the standbys only from the active master
+    for (const { node, url } of [lastLead.active ?? lastLead, ...lastLead.masters ?? []]) add(node, { role: 'STANDBY', status: 'UNKNOWN', url });
+  }
   for (const known of [own, lead]) {
-    for (const { node, url, status, lag } of known?.masters ?? []) add(node, { role: 'STANDBY', status, url, lag });
+    for (const { node, url, status, lag } of known?.masters ?? []) add(node, { role: 'STANDBY', status: statusBy(known, status), url, lag });
   }
   if (own.active) add(own.active.node, { role: 'MASTER', status: 'UNHEALTHY', url: own.active.url });
   for (const [id, answer] of masters) if (answer === null && found.has(id)) add(id, { status: 'UNHEALTHY' });
   for (const master of answers()) {
     const leads = master.role === 'MASTER';
     add(master.node, {
-      role: master.role, status: leads ? 'HEALTHY' : found.get(master.node)?.status ?? 'HEALTHY', last: master.lastSequence, epoch: master.epoch, mode: master.mode,
-      reason: master.modeReason, deposed: leads && master !== lead, links: leads ? linksOf(master) : [],
+      role: master.role, status: statusBy(master, leads ? 'HEALTHY' : found.get(master.node)?.status ?? 'HEALTHY'),
+      last: master.lastSequence, epoch: master.epoch, mode: master.mode, reason: master.modeReason, deposed: leads && master !== lead, links: leads ? linksOf(master) : [],
     });
   }
   for (const node of (lead ?? own).nodes ?? []) {
     add(node.node, {
-      role: 'SECONDARY', status: node.status, state: node.state, voting: node.voting,
+      role: 'SECONDARY', status: statusBy(lead ?? own, node.status), state: node.state, voting: node.voting,
       last: node.lastSequence, lag: node.lag, url: node.url, contact: node.lastContactMs,
     });
   }
+  if (own.role === 'SECONDARY') {
+    add(own.node, { role: 'SECONDARY', status: statusBy(own, found.get(own.node)?.status ?? 'HEALTHY'), last: own.lastSequence, epoch: own.epoch });
+  }
   for (const seat of own.configuration.seats) {
     if (!found.has(seat.node)) add(seat.node, { role: 'SECONDARY', status: 'UNKNOWN', voting: seat.store !== null });
-  }
-  if (own.role === 'SECONDARY') {
-    add(own.node, { role: 'SECONDARY', status: found.get(own.node)?.status ?? 'HEALTHY', last: own.lastSequence, epoch: own.epoch });
   }
   for (const { without: [id], ...risk } of lead?.atRisk ?? []) {
     if (found.has(id)) add(id, { risk });

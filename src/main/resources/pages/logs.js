@@ -2,6 +2,7 @@
 import { byId, entryText, h, show, STREAM_PREFIX } from './dom.js';
 import { cluster, leader, nodes, onCluster } from './cluster.js';
 import { ask, isSelf, pause } from './nodes.js';
+import { authorization } from './token.js';
 import { whenShown } from './views.js';
 
 const ROWS = 12;
@@ -13,7 +14,8 @@ const NEW = 1500;
 
 /** Node id -> {entries: Map(sequence -> text), ofStreams: Set(sequence), last, committed, failed} */
 const logs = new Map();
-const followed = new Set();
+/** The header with which the page has read these logs. Another role gets other texts for the entries of streams. */
+let readWith = authorization().Authorization;
 const seenAt = new Map();
 /** Draws the table again when no entry is new any more. */
 let timer = null;
@@ -61,7 +63,7 @@ async function follow(id) {
   logs.set(id, log);
   let at = ''; // empty: from the first entry, whose sequence is above 1 in a trimmed log
   let limit = ROWS;
-  while (nodes().some((node) => node.id === id)) {
+  while (logs.get(id) === log && nodes().some((node) => node.id === id)) {
     await whenShown('replication');
     try {
       const { body } = await ask(id, `messages?${at}limit=${limit}&sparse=true&show=entries`);
@@ -117,8 +119,7 @@ async function follow(id) {
       await pause(status === 'HEALTHY' ? 500 : 2000);
     }
   }
-  logs.delete(id);
-  followed.delete(id);
+  if (logs.get(id) === log) logs.delete(id);
   draw();
 }
 
@@ -133,6 +134,9 @@ export async function isOfStream(id, { sequence, key, message }) {
 /** Whether the page has not read this log yet. */
 const isLoading = (log) => !log || (log.last === null && !log.failed);
 
+/** A failed read says nothing about a node that the page has no way to reach. */
+const silenceOf = ({ status }) => (status === 'UNKNOWN' ? 'not known' : 'does not answer');
+
 function cell(node, sequence) {
   const log = logs.get(node.id);
   const text = log?.entries.get(sequence);
@@ -143,7 +147,7 @@ function cell(node, sequence) {
     return h('td', { class: `has${fresh ? ' fresh' : ''}${differs ? ' differs' : ''}` },
       h('div', { class: 'text' }, differs && 'differs: ', text === '' && !log.ofStreams.has(sequence) ? h('em', {}, 'empty') : entryText(text, log.ofStreams.has(sequence), 80)));
   }
-  if (log?.failed) return h('td', { class: 'silent' }, 'does not answer');
+  if (log?.failed) return h('td', { class: node.status === 'UNKNOWN' ? 'mute' : 'silent' }, silenceOf(node));
   if (isLoading(log)) return h('td', { class: 'has' }, 'loading …');
   if (sequence <= log.last) return h('td', { class: 'has' }, '…');
   const led = logs.get(leader());
@@ -161,6 +165,8 @@ function cell(node, sequence) {
 }
 
 export function draw() {
+  if (readWith !== authorization().Authorization) logs.clear();
+  readWith = authorization().Authorization;
   const all = nodes();
   const last = newest();
   const committed = Math.max(cluster.lead?.committedSequence ?? 0, ...[...logs.values()].map((log) => log.committed));
@@ -180,7 +186,7 @@ export function draw() {
     h('thead', {}, h('tr', {}, h('th', { scope: 'col' }, 'entry'),
       all.map((node) => {
         const log = logs.get(node.id);
-        const state = log?.failed ? 'does not answer' : log?.last == null ? '' : `up to ${log.last}`;
+        const state = log?.failed ? silenceOf(node) : log?.last == null ? '' : `up to ${log.last}`;
         return h('th', { scope: 'col' }, node.id, h('span', { class: 'mark' }, state));
       }))),
     h('tbody', {}, rows));
@@ -194,11 +200,7 @@ export function start() {
     if (button) open(Number(button.dataset.open));
   });
   onCluster(() => {
-    for (const node of nodes()) {
-      if (followed.has(node.id)) continue;
-      followed.add(node.id);
-      follow(node.id);
-    }
+    for (const { id } of nodes()) if (!logs.has(id)) follow(id);
     draw();
   });
 }

@@ -1,24 +1,17 @@
 // Draws the cluster: a card for each node, and a line from each master to each secondary.
 import { byId, calm, h, say, show } from './dom.js';
 import { answers, cluster, nodes } from './cluster.js';
-import { conditions } from './conditions.js';
+import * as health from './conditions.js';
 import { activeFaults } from './faults.js';
 import { duration } from './format.js';
 import { linkTo } from './nodes.js';
-import { reports } from './storage.js';
+import { documents, reports } from './storage.js';
 import { authorization } from './token.js';
 
-const WORDS = {
-  HEALTHY: ['●', 'healthy', 'ok'],
-  SUSPECTED: ['◐', 'answer is late', 'warn'],
-  UNHEALTHY: ['✕', 'does not answer', 'bad'],
-  UNKNOWN: ['○', 'not known here', 'mute'],
-};
 const STATES = {
   STREAMING: 'streaming',
   CATCHING_UP: 'catching up',
   RETRYING: 'retrying',
-  CANNOT_STORE: 'disk full or failed',
   LEAVING: 'leaving',
   OTHER_CLUSTER: 'of another cluster',
   DIVERGED: 'diverged',
@@ -29,7 +22,6 @@ const REASONS = {
   DISK_FULL: 'disk full',
   DISK_FAILED: 'disk failed',
 };
-const STALLS = ['APPENDS_WAIT', 'STORES_NOTHING'];
 /** The header says that appends wait only once the page has seen one take this many ms. */
 const LONG_WAIT = 2000;
 const SVG = 'http://www.w3.org/2000/svg';
@@ -105,18 +97,8 @@ function atRisk({ lost, answered, readOnly }) {
     readOnly ? ', appends stop' : ', appends go on with w=majority');
 }
 
-const stallOf = (id) => cluster.lead?.problems?.find(({ kind, nodes: ids }) => STALLS.includes(kind) && ids.includes(id));
-
-function stateOf(node, [worst]) {
-  if (node.deposed) return ['✕', 'replaced', 'bad'];
-  if (node.role === 'MASTER' && node.reason === 'NO_QUORUM') return ['✕', 'no majority answers it', 'bad'];
-  if (node.role === 'STANDBY' && node.status === 'UNHEALTHY' && node.last !== undefined) return ['✕', 'cut off from the secondaries', 'bad'];
-  if (worst && node.status === 'HEALTHY') return ['◐', worst.word, worst.tone];
-  if (node.state === 'CANNOT_STORE') return ['◐', STATES.CANNOT_STORE, 'warn'];
-  const stall = node.status === 'HEALTHY' && stallOf(node.id);
-  if (stall) return ['◐', node.role === 'MASTER' ? 'holds appends back' : 'answers, but is behind', stall.severity === 'CRITICAL' ? 'bad' : 'warn'];
-  return WORDS[node.status] ?? WORDS.UNKNOWN;
-}
+const stateOf = (node) => health.stateOf?.(node, documents())
+  ?? { sign: '○', word: node.status.toLowerCase(), tone: node.status === 'HEALTHY' ? 'ok' : 'warn' };
 
 /** Explains a split brain in words, one sentence for each master that another one has replaced. */
 function splitBrain(all) {
@@ -130,8 +112,8 @@ function splitBrain(all) {
 }
 
 function card(node) {
-  const sickness = conditions().filter((one) => one.node === node.id);
-  const [sign, word, tone] = stateOf(node, sickness);
+  const sickness = health.conditions().filter((one) => one.node === node.id);
+  const { sign, word, tone } = stateOf(node);
   const role = node.role.toLowerCase();
   const faults = activeFaults(node.id);
   const { delayMs, startDelayMs } = [cluster.own, ...answers(), reports.get(node.id)].find((one) => one?.node === node.id) ?? {};
@@ -146,7 +128,7 @@ function card(node) {
       h('span', { class: 'role' }, node.voting === false ? 'learner' : isUnknown ? 'role unknown' : node.deposed ? 'old master' : role)),
     node.role === 'STANDBY' && !isUnknown && h('p', { class: 'role' }, 'appends do not wait for it'),
     h('p', { class: `node-status ${tone}` }, h('span', { 'aria-hidden': 'true' }, `${sign} `), word,
-      node.state && !['STREAMING', 'CANNOT_STORE'].includes(node.state) && node.status === 'HEALTHY' && ` · ${STATES[node.state]}`,
+      node.state && !['STREAMING', 'CANNOT_STORE'].includes(node.state) && node.status === 'HEALTHY' && STATES[node.state] !== word && ` · ${STATES[node.state]}`,
       node.mode === 'READ_ONLY' && !['NOT_ACTIVE', 'NO_QUORUM'].includes(node.reason) && REASONS[node.reason] !== word && ` · ${REASONS[node.reason] ?? 'read-only'}`),
     sickness.map((one) => h('p', { class: `condition ${one.tone}` },
       h('strong', {}, one.word), h('span', {}, ` for ${duration(one.sinceMs)}: ${one.detail}`))),
@@ -184,12 +166,13 @@ function links(root, all) {
   const frame = root.getBoundingClientRect();
   svg.setAttribute('viewBox', `0 0 ${frame.width} ${frame.height}`);
   const lines = [];
+  const well = new Set(all.filter((node) => stateOf(node).tone === 'ok').map(({ id }) => id));
   const boxOf = (id) => root.querySelector(`[data-node="${CSS.escape(id)}"]`)?.getBoundingClientRect();
   for (const master of all) {
     const from = boxOf(master.id);
     for (const { id, tone } of master.links ?? []) {
       const to = boxOf(id);
-      if (to) lines.push(line(frame, from, to, { id, tone: tone === 'ok' && stallOf(id) ? 'warn' : tone }));
+      if (to) lines.push(line(frame, from, to, { id, tone: tone === 'ok' && !well.has(id) ? 'warn' : tone }));
     }
   }
   svg.replaceChildren(...lines);
@@ -220,7 +203,7 @@ export function run(id) {
 function announce(all) {
   for (const node of all) {
     const before = known.get(node.id);
-    if (before && before !== node.status && node.status !== 'UNKNOWN') say(`${node.id} ${WORDS[node.status]?.[1] ?? node.status}`);
+    if (before && before !== node.status && node.status !== 'UNKNOWN') say(`${node.id} ${node.status === 'HEALTHY' ? 'answers' : stateOf(node).word}`);
   }
   known = new Map(all.map((node) => [node.id, node.status]));
 }

@@ -3,12 +3,14 @@
 // It also polls GET /cluster of the other nodes, because only a node itself knows its disk, its limits and its delay.
 import { byId, h, short } from './dom.js';
 import { cluster, nodes, onCluster } from './cluster.js';
+import * as health from './conditions.js';
 import { count, duration, number, size } from './format.js';
 import { ask, pause, Refused, seen } from './nodes.js';
 import { link, onArrival, view } from './views.js';
 import { cell, empty, figures, meter, note, status, table, update } from './widgets.js';
 
 /** @import { Archive, ClusterDocument, Compaction, Oldest } from './documents.js' */
+/** @import { Member } from './conditions.js' */
 
 const EVERY = 2000;
 const LONGEST_TEXT = 2000;
@@ -69,12 +71,19 @@ const hint = (...texts) => h('p', { class: 'hint' }, ...texts);
 /** The disks that near their reserve for deletions, by node. */
 const lowDisks = () => new Map([cluster.own, cluster.lead].flatMap((one) => one?.streams?.lowDisks ?? []).map((disk) => [disk.node, disk]));
 
-/** @type {(id: string, answer: ClusterDocument | Refused | null | undefined) => HTMLElement[]} */
-function diskState(id, answer) {
+/**
+ * A disk is in order only if its node's card is green too.
+ * @type {(member: Member, answer: ClusterDocument | Refused | null | undefined) => HTMLElement[]}
+ */
+function diskState(member, answer) {
+  const { id } = member;
+  const { word, tone: nodeTone, whyUnknown } = health.stateOf?.(member, documents()) ?? { word: 'not known', tone: 'mute' };
   /** @type {(tone: 'ok' | 'warn' | 'bad' | 'mute', text: string, why?: string) => HTMLElement} */
   const line = (tone, text, why) => h('div', {}, status(tone, text), why && h('div', { class: 'mark' }, why));
   const absent = cluster.lead?.storage.leftBehind?.find(({ node }) => node === id);
   const behind = absent ? [line('warn', 'left behind', `The other nodes free their disks without it. It will have to copy up to ${size(absent.bytesToCopy)}.`)] : [];
+  const isRefusedAlone = answer instanceof Refused && member.status === 'HEALTHY';
+  if (whyUnknown && !isRefusedAlone) return [line('mute', 'not known', sentence(whyUnknown)), ...behind];
   if (!answer) return [line('mute', 'loading …'), ...behind];
   if (answer instanceof Refused) return [line('bad', 'does not answer', short(answer.message, 200)), ...behind];
   const low = lowDisks().get(id) ?? answer.streams?.lowDisks?.find(({ node }) => node === id);
@@ -84,11 +93,14 @@ function diskState(id, answer) {
     || cluster.lead?.nodes?.some(({ node, state }) => node === id && state === 'CANNOT_STORE');
   const reserve = low && `It keeps ${size(low.reserveBytes)} for deletions of streams.`;
   const { missingFiles = 0, lostFiles = 0, backfill } = answer.compaction ?? {};
+  const space = hasFailed ? line('bad', 'failed') : isFull ? line('bad', 'full', reserve) : low && line('warn', 'nearly full', reserve);
+  const isSameAsSpace = space && /^(disk (full|failed)|short of disk space)/.test(word);
   const problems = [
-    hasFailed ? line('bad', 'failed') : isFull ? line('bad', 'full', reserve) : low && line('warn', 'nearly full', reserve),
+    nodeTone !== 'ok' && !isSameAsSpace && line(nodeTone, word),
+    space,
     isShortOfSpace(answer) && isFilledByOthers(answer) && line('warn', `other files take ${size(answer.storage.otherBytes ?? 0)}`),
     ...behind,
-    backfill && line(backfill.hasSource ? 'ok' : 'warn', `${size(backfill.bytes)} of kept files still to fetch`,
+    backfill && line(backfill.hasSource && nodeTone === 'ok' ? 'ok' : 'warn', `${size(backfill.bytes)} of kept files still to fetch`,
       backfill.awaitedBy ? `They hold up ${short(backfill.awaitedBy, 200)}.` : 'The master reads them from the secondaries meanwhile.'),
     !backfill && missingFiles > 0 && line('warn', `${count(missingFiles, 'kept file')} still to fetch`),
     lostFiles > 0 && line('warn', `${count(lostFiles, 'kept file')} given up`),
@@ -96,8 +108,9 @@ function diskState(id, answer) {
   return problems.length > 0 ? problems : [line('ok', 'in order')];
 }
 
-/** @param {{id: string, role: string, self: boolean}} node */
-function diskRow({ id, role, self }) {
+/** @param {Member} member */
+function diskRow(member) {
+  const { id, role, self } = member;
   const answer = self ? cluster.own : reports.get(id);
   const { logBytes, keptBytes = 0, freeBytes, reserveBytes = 0 } = (answer instanceof Refused ? null : answer?.storage) ?? {};
   const used = (logBytes ?? 0) + keptBytes;
@@ -108,7 +121,7 @@ function diskRow({ id, role, self }) {
     cell('kept files', isKnown ? size(keptBytes) : '–'),
     cell('free', freeBytes === undefined ? '–' : size(freeBytes)),
     h('td', {}, freeBytes !== undefined && usage(used, freeBytes, reserveBytes)),
-    h('td', {}, diskState(id, answer)));
+    h('td', {}, diskState(member, answer)));
 }
 
 /**

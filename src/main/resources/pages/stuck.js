@@ -1,14 +1,15 @@
 // @ts-check
 // The header's list of what is stuck. Each item links to the view that explains it.
 import { byId, h, say, short } from './dom.js';
-import { answers, cluster, nodes, onCluster } from './cluster.js';
+import { cluster, nodes, onCluster } from './cluster.js';
+import * as health from './conditions.js';
 import { count, duration } from './format.js';
 import { isLate, onPools, pools } from './pools.js';
 import { areAllAsked, documents, onReport } from './storage.js';
 import { link, onArrival, view } from './views.js';
 import { SIGNS, status, update } from './widgets.js';
 
-/** @import { ClusterDocument, Pool, Problem } from './documents.js' */
+/** @import { Pool, Problem } from './documents.js' */
 /** @import { Place } from './views.js' */
 /** @import { Tone } from './widgets.js' */
 /** @typedef {[tone: Tone, text: string, place: Place] | false | undefined} Finding */
@@ -31,23 +32,9 @@ let announced = 0;
 /** @type {(problem: Problem) => 'bad' | 'warn'} */
 const toneOf = ({ severity }) => (severity === 'CRITICAL' ? 'bad' : 'warn');
 
-/** @type {(known: Problem, other: Problem) => boolean} */
-const covers = (known, other) => known.kind === other.kind && other.nodes.every((node) => known.nodes.includes(node));
-
-/**
- * The active master's list, and what each other node adds about itself.
- * `replog status` joins the lists in the same way, in ProblemLines.
- * @returns {Problem[]}
- */
+/** @returns {Problem[]} */
 function problems() {
-  const { own, lead } = cluster;
-  if (!own) return [];
-  const found = [...(lead ?? own).problems];
-  /** @type {ClusterDocument[]} */
-  const others = [own, ...answers(), ...documents()];
-  for (const { node, problems: listed } of others) {
-    found.push(...listed.filter((one) => (lead === null || one.nodes.join() === node) && !found.some((known) => covers(known, one))));
-  }
+  const found = health.problems?.(documents()) ?? (cluster.lead ?? cluster.own)?.problems ?? [];
   return merged(found.map((one) => withFault(one, found)));
 }
 

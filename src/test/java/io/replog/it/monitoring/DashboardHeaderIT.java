@@ -2,10 +2,12 @@ package io.replog.it.monitoring;
 
 import static com.microsoft.playwright.assertions.PlaywrightAssertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatCode;
 
 import com.microsoft.playwright.Locator;
 import com.microsoft.playwright.Page;
 import com.microsoft.playwright.assertions.LocatorAssertions.ContainsTextOptions;
+import com.microsoft.playwright.assertions.LocatorAssertions.HasCountOptions;
 import com.microsoft.playwright.assertions.PlaywrightAssertions;
 import com.microsoft.playwright.options.ColorScheme;
 import io.replog.it.harness.Append;
@@ -21,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -30,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.extension.RegisterExtension;
 
-/** Compares the state in the dashboard's header with the fate of real appends, in a browser. */
+/** Compares the states that the dashboard shows with faults and real appends, in a browser. */
 @Timeout(120)
 @Tag("slow")
 class DashboardHeaderIT {
@@ -102,6 +105,70 @@ class DashboardHeaderIT {
   }
 
   @Test
+  void moreWaitingAppendsThanTheBrowserHasConnectionsLeaveThePageUsable() {
+    Locator card = page.locator("[data-faults=secondary-0]");
+    card.locator("[name=errorRate]").selectOption("1");
+    assertThat(page.locator("[data-node=secondary-0].warn")).containsText("injected fault");
+    long before = cluster.api().cluster().number("lastSequence");
+    Page otherTab = page.context().newPage();
+    otherTab.setViewportSize(400, 200); // needs less CPU time
+    otherTab.navigate(cluster.master().url().toString());
+    assertThat(otherTab.locator("[data-node=master-0]")).isVisible();
+    otherTab.locator("#example").dispatchEvent("click");
+    assertThat(otherTab.locator("#answers .waiting .sequence")).hasCount(1);
+    otherTab.locator("[data-view=streams]").dispatchEvent("click");
+    page.locator("#example").click(new Locator.ClickOptions().setClickCount(7));
+
+    Locator results = page.locator("#answers .result");
+    assertThat(page.locator("#answers .waiting .sequence")).hasCount(6);
+    assertThat(state(page)).containsText("takes appends");
+    card.getByText("End faults").click();
+
+    assertThat(results.locator(".ok")).hasCount(6);
+    assertThat(results.first()).containsText("201");
+    assertThat(results.last()).containsText("has its copies");
+    assertThat(otherTab.locator("#answers")).containsText("has its copies");
+    assertThat(cluster.api().cluster().number("lastSequence")).isEqualTo(before + 8);
+  }
+
+  @Test
+  void storageSaysThatDisksAreStalled() {
+    page.locator("[data-view=storage]").click();
+    cluster
+        .secondaries()
+        .forEach(node -> node.api().put("/faults", "{\"fsyncDelayMs\":600000}").expect(200));
+    var _ = append();
+
+    for (TestNode node : cluster.secondaries()) {
+      assertThat(disk(page, node).locator(".bad")).containsText("disk stalled");
+      assertThat(disk(page, node)).not().containsText("in order");
+    }
+    Chromium.assertAccessibleAtEverySize(page, "stalled-disks");
+    page.setViewportSize(320, 480);
+    page.locator("#erasure").scrollIntoViewIfNeeded();
+    assertThat(Chromium.isInView(page.locator("[data-view=storage]"))).isTrue();
+  }
+
+  @Test
+  void thePageOfASecondaryBlamesOnlyTheMasterThatIsAway() {
+    Page other = open(cluster.secondary(1), "?w=2");
+    assertThat(state(other)).containsText("takes appends");
+    cluster.master().process().kill();
+    try {
+      assertThat(other.locator("#problems"))
+          .containsText(Pattern.compile("master-0 is away.*RemedyStart the masters"));
+      assertThat(other.locator("#logs thead")).containsText("secondary-0not known");
+      assertThat(other.locator("#w input:checked")).hasValue("2");
+      other.locator("[data-view=storage]").click();
+      assertThat(disk(other, cluster.secondary(0)))
+          .containsText(Pattern.compile("not known.*master-0 is away"));
+    } finally {
+      cluster.master().start();
+    }
+    awaitGreen();
+  }
+
+  @Test
   void aPageThatOpensWhileAnAppendWaitsIsNeverGreen() {
     cluster
         .secondaries()
@@ -128,6 +195,8 @@ class DashboardHeaderIT {
       assertThat(page.locator("#banner")).containsText("are old", withinTheLimit());
       assertThat(page.locator("#facts")).hasText("state✕ master-0 does not answer");
       assertThat(isGreen(page)).isFalse();
+      page.locator("[data-view=storage]").click();
+      assertThat(disk(page, cluster.master())).containsText("not known");
     } finally {
       cluster.master().process().resume();
     }
@@ -155,11 +224,11 @@ class DashboardHeaderIT {
   }
 
   @Test
-  @Timeout(600)
-  void noHeaderIsGreenWhileAnAppendDoesNotFinish() {
+  @Timeout(900)
+  void noHeaderIsGreenWhileAnAppendDoesNotFinishAndNoNodeWhileItHasAFault() {
     assertFaultsAreAllThatTheCardOffers();
-    page.locator("[data-view=storage]").click(); // needs less CPU time, and has the same header
-    open(cluster.secondary(1), "?view=streams");
+    page.locator("[data-view=storage]").click(); // the hidden cards stay current
+    open(cluster.secondary(1), "?view=storage");
     for (Map<String, ?> fault : FAULTS) {
       String body = Json.object(fault);
       onEachSetOfNodes(
@@ -192,10 +261,12 @@ class DashboardHeaderIT {
             cluster.secondaries(),
             cluster.nodes())) {
       awaitGreen();
+      assertGreenMarks(cluster.nodes(), 2, TestNode.TO_START, "before " + trouble);
       nodes.forEach(begin);
       try {
-        assertAnAppendSucceedsOrNoHeaderIsGreen(
-            trouble + " on " + nodes.stream().map(TestNode::id).toList());
+        String which = trouble + " on " + nodes.stream().map(TestNode::id).toList();
+        assertAnAppendSucceedsOrNoHeaderIsGreen(which);
+        assertGreenMarks(nodes, 0, LIMIT, which);
       } finally {
         nodes.forEach(end);
       }
@@ -218,6 +289,20 @@ class DashboardHeaderIT {
     assertThat(pages.stream().anyMatch(DashboardHeaderIT::isGreen) && !append.getNow(false))
         .as("a header is green after %s with %s", LIMIT, which)
         .isFalse();
+  }
+
+  /** Counts on each page the green states of each node: in its card, and in its row of Storage. */
+  private void assertGreenMarks(List<TestNode> nodes, int count, Duration limit, String which) {
+    var options = new HasCountOptions().setTimeout((double) limit.toMillis());
+    for (Page each : pages) {
+      for (TestNode node : nodes) {
+        Locator marks =
+            each.locator("[data-node=%s].ok, [data-disk=%1$s] .ok".formatted(node.id()));
+        assertThatCode(() -> assertThat(marks).hasCount(count, options))
+            .as("%s at %s, %s", node.id(), each.url(), which)
+            .doesNotThrowAnyException();
+      }
+    }
   }
 
   /** Waits until all nodes work, so that no case profits from the trouble of the one before. */
@@ -245,6 +330,10 @@ class DashboardHeaderIT {
 
   private static Locator state(Page page) {
     return page.locator("#facts .state");
+  }
+
+  private static Locator disk(Page page, TestNode node) {
+    return page.locator("[data-disk=" + node.id() + "]");
   }
 
   private static boolean isGreen(Page page) {

@@ -30,6 +30,7 @@ import org.junit.jupiter.api.extension.RegisterExtension;
 class DashboardTokenIT {
   private static final String READER = "reader-token-0123456789";
   private static final String WRITER = "writer-token-0123456789";
+  private static final String OPERATOR = "operator-token-0123456789";
   private static final String SCRAPER = "scraper-token-0123456789";
   private static final String SHOP = "shop-token-0123456789";
 
@@ -86,8 +87,8 @@ class DashboardTokenIT {
 
   private static void writeTokens(String... more) throws IOException {
     String lasting =
-        "reader read %s%nscraper metrics %s%nshop append %s streams=orders/%n"
-            .formatted(READER, SCRAPER, SHOP);
+        "reader read %s%nscraper metrics %s%nshop append %s streams=orders/%nops operate %s%n"
+            .formatted(READER, SCRAPER, SHOP, OPERATOR);
     Files.writeString(tokens, lasting + String.join("\n", more) + "\n");
   }
 
@@ -193,6 +194,14 @@ class DashboardTokenIT {
     page.locator("#skip").click();
     page.locator("#question-yes").click();
     assertThat(page.locator("#job-result")).containsText("Skipped.");
+
+    // the role operate gets other texts for the same entries
+    page.locator("[data-view=replication]").click();
+    assertThat(page.locator("#logs")).containsText("stream or compaction");
+    page.locator("#token-open").click();
+    show(page, OPERATOR);
+    assertThat(page.locator("#logs").getByText("stream orders/1 created")).hasCount(2);
+    assertThat(page.locator("#logs")).not().containsText(Pattern.compile("differs|or compaction"));
     page.context().close();
     assertThat(chromium.newErrors()).allMatch(text -> REFUSALS.matcher(text).matches());
   }

@@ -4,18 +4,19 @@ import { byId, h, option, say, short } from './dom.js';
 import { leader } from './cluster.js';
 import { duration, encodedName, number, textOf, valueLines } from './format.js';
 import { ask, askForBytes, json, Refused } from './nodes.js';
-import { refresh, unfinished } from './pools.js';
+import { refresh } from './pools.js';
 import { link } from './views.js';
 import { confirmed, empty, figures, note, status, update } from './widgets.js';
 
-/** @import { Behind, Pool } from './documents.js' */
+/** @import { Behind } from './documents.js' */
+/** @import { ChosenPool } from './pools.js' */
 
 const MOST_CHARACTERS = 20_000;
 const LONGEST_WAIT = 30_000;
 /** A page of JSON ends with this member. Within a string its quotes would be escaped. */
 const MESSAGES = ',"messages":';
 
-/** @type {Pool & {behind: Behind[]} | null} */
+/** @type {ChosenPool | null} */
 let pool = null;
 /**
  * The append at the position of the shown stream. key names that position; text is null until the append is read;
@@ -30,6 +31,7 @@ let resultOf = '';
  * @type {string | null}
  */
 let endedHold = null;
+let resultAt = 0;
 let isBusy = false;
 
 const shownStream = () => pool?.behind.find(({ name }) => name === option('stream'));
@@ -54,10 +56,10 @@ export function stateOf({ state, error }) {
 }
 
 /**
- * The master times only a backlog, and deferred and parked jobs are none.
+ * A deferred job does not wait for a worker. The master knows the age of a parked job only if it has parked the job itself.
  * @param {Behind} stream
  */
-export const waitOf = ({ state, sinceMs }) => (state === 'deferred' || state === 'parked' ? '–' : duration(sinceMs));
+export const waitOf = ({ state, sinceMs }) => (state === 'deferred' || (state === 'parked' && sinceMs === 0) ? '–' : duration(sinceMs));
 
 /** @param {Behind} stream */
 async function readAppend({ name, from }) {
@@ -144,7 +146,9 @@ function drawStream() {
   const stream = shownStream();
   byId('job-panel').hidden = pool === null || (name === null && pool.behind.length === 0);
   // a success says that the workers go on, so it disappears when they stop again
-  if (endedHold !== null && holdOf(stream) !== endedHold) {
+  // a job that is parked or deferred again can have the same position and attempt as before
+  const isHeldAgain = (pool?.askedAt ?? 0) > resultAt && (stream?.state === 'parked' || stream?.state === 'deferred');
+  if (endedHold !== null && (isHeldAgain || holdOf(stream) !== endedHold)) {
     if (holdOf(stream) !== '') resultOf = '';
     endedHold = '';
   }
@@ -152,11 +156,11 @@ function drawStream() {
   update(byId('h-job'), name === null ? 'Retry or skip' : short(name, Infinity));
   if (stream) update(byId('job'), details(stream));
   else if (name === null) update(byId('job'), empty('Choose a stream to read its error and its next append.'));
-  else if (pool && pool.behind.length < unfinished(pool)) update(byId('job'), empty('This stream is not among the listed ones of the pool.'));
+  else if (pool?.askedFor !== name) update(byId('job'), empty('Loading …'));
   else update(byId('job'), empty('The pool has nothing left to do in this stream.'));
 }
 
-/** @param {Pool & {behind: Behind[]} | null} chosen */
+/** @param {ChosenPool | null} chosen */
 export function draw(chosen) {
   pool = chosen;
   const stream = shownStream();
@@ -221,6 +225,7 @@ async function act(action) {
   const result = await send(action, reader, stream);
   isBusy = false;
   resultOf = at;
+  resultAt = performance.now();
   endedHold = result.classList.contains('ok') ? holdOf(stream) : null;
   say(result.textContent);
   update(byId('job-result'), result);

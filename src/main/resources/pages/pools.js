@@ -7,12 +7,18 @@ import { noteBacklogs } from './plots.js';
 import { onArrival, view } from './views.js';
 
 /** @import { Behind, Pool, Unclaimed } from './documents.js' */
+/**
+ * askedAt: the time at which the page began to read the pool; askedFor: the stream in the page's address at that time.
+ * @typedef {Pool & {behind: Behind[], askedAt: number, askedFor: string | null}} ChosenPool
+ */
 
 const EVERY = 1000;
 const WHEN_REFUSED = 10_000;
 const LONGEST_WAIT = 10_000;
-/** The master scans all streams of a pool to list the deferred ones, so the page asks for them less often. */
-const DEFERRED_EVERY = 5000;
+/** The master scans all streams of a pool to list the parked or the deferred ones, so the page asks for them less often. */
+const SCAN_EVERY = 5000;
+/** The master lists so many streams at most. */
+const LISTED = 100;
 /** Work counts as stuck after this time without any worker, and after the longer one in any case. */
 const WITHOUT_WORKER = 60_000;
 const TOO_LONG = 900_000;
@@ -21,24 +27,24 @@ const TOO_LONG = 900_000;
  * list: the most urgent pool first, null while unknown; unclaimed: the readers that are behind without a pool;
  * chosen: the pool that the view shows; problem: why one of them is unknown;
  * isFailure: the problem is a fault, and not the token or the address.
- * @type {{list: Pool[] | null, unclaimed?: Unclaimed[], chosen: Pool & {behind: Behind[]} | null, problem: string | null, isFailure: boolean}}
+ * @type {{list: Pool[] | null, unclaimed?: Unclaimed[], chosen: ChosenPool | null, problem: string | null, isFailure: boolean}}
  */
 export const pools = { list: null, unclaimed: [], chosen: null, problem: null, isFailure: false };
 
 const changes = new EventTarget();
 let wake = () => {};
 /**
- * The last list of deferred streams, with its path and the time of its arrival.
- * @type {{path: string, at: number, behind: Behind[]} | null}
+ * The path of each recent scan -> its streams, and the time of their arrival.
+ * @type {Map<string, {at: number, behind: Behind[]}>}
  */
-let lastDeferred = null;
+let scans = new Map();
 
 /** @param {() => void} listener */
 export const onPools = (listener) => changes.addEventListener('change', listener);
 
 /** Asks the master again at once. */
 export function refresh() {
-  lastDeferred = null;
+  scans = new Map(); // a running scan fills the old map
   wake();
 }
 
@@ -77,32 +83,36 @@ export function wantedPool() {
 const read = async (path) => (await ask(leader(), path, { signal: AbortSignal.timeout(LONGEST_WAIT) })).body;
 
 /** @type {(path: string) => Promise<Behind[]>} */
-async function readDeferred(path) {
-  if (lastDeferred?.path !== path || performance.now() - lastDeferred.at >= DEFERRED_EVERY) {
-    const { behind } = await read(`${path}&state=deferred`);
-    lastDeferred = { path, at: performance.now(), behind };
-  }
-  const age = performance.now() - lastDeferred.at;
-  return lastDeferred.behind.filter(({ state }) => state === 'deferred')
-    .map((stream) => ({ ...stream, retryInMs: Math.max(0, (stream.retryInMs ?? 0) - age) }))
-    .toSorted((one, other) => one.retryInMs - other.retryInMs);
+async function scan(path) {
+  const recent = scans;
+  for (const [known, { at }] of recent) if (performance.now() - at >= SCAN_EVERY) recent.delete(known);
+  const found = recent.get(path) ?? { behind: /** @type {Behind[]} */ ((await read(path)).behind), at: performance.now() };
+  recent.set(path, found);
+  const age = performance.now() - found.at;
+  return found.behind.map((stream) => (stream.state === 'deferred' ? { ...stream, retryInMs: Math.max(0, (stream.retryInMs ?? 0) - age) } : stream));
 }
 
 /**
- * Reads a pool, and adds its deferred streams, which the master lists only on request.
- * @type {(name: {reader: string, prefix: string}) => Promise<Pool & {behind: Behind[]}>}
+ * Reads a pool, and adds what the master's list leaves out: parked streams, deferred streams, and the stream in the page's address.
+ * @type {(name: {reader: string, prefix: string}) => Promise<ChosenPool>}
  */
 async function readPool({ reader, prefix }) {
   const path = `v1/pools/${encodeURIComponent(reader)}?prefix=${encodeURIComponent(prefix)}`;
+  const [askedAt, chosen] = [performance.now(), option('stream')];
   /** @type {Pool & {behind: Behind[]}} */
   const pool = await read(path);
-  if (!pool.deferred) {
-    lastDeferred = null;
-    return pool;
+  const all = [...pool.behind];
+  /** @param {Behind[]} more */
+  const add = (more) => all.push(...more.filter(({ name }) => !all.some((listed) => listed.name === name)));
+  if (all.filter(({ state }) => state === 'parked').length < Math.min(pool.parked, LISTED)) add(await scan(`${path}&state=parked`));
+  // during an upgrade, the master may not know the parameters order and stream, so only a large pool needs them
+  if (pool.deferred > 0) add(await scan(`${path}&state=deferred${pool.deferred > LISTED ? '&order=due' : ''}`));
+  if (chosen?.startsWith(prefix) && all.length < unfinished(pool) && !all.some(({ name }) => name === chosen)) {
+    add((await read(`${path}&stream=${encodeURIComponent(chosen)}`)).behind);
   }
-  const listed = new Set(pool.behind.map(({ name }) => name));
-  const deferred = (await readDeferred(path)).filter(({ name }) => !listed.has(name));
-  return { ...pool, behind: [...pool.behind, ...deferred] };
+  /** @param {Behind} stream */
+  const rank = ({ state, retryInMs = 0 }) => (state === 'parked' ? -2 : state === 'deferred' ? retryInMs : -1);
+  return { ...pool, behind: all.toSorted((one, other) => rank(one) - rank(other)), askedAt, askedFor: chosen };
 }
 
 /** @param {unknown} failure */
@@ -113,13 +123,21 @@ function explain(failure) {
   pools.problem = `The pools are unknown: ${failure.message}.`;
 }
 
+/** @returns {typeof pools} */
+const nothing = () => ({ list: null, unclaimed: [], chosen: null, problem: null, isFailure: false });
+
+/** Drops the pools if the page has no master to ask, because they would get old. Returns whether it has. */
+function dropWithoutMaster() {
+  const { own, lead, connected, isSettled } = cluster;
+  if (!isSettled || (connected && lead !== null)) return false;
+  const problem = connected ? 'No master leads now, and only the active master knows the pools.' : `The pools are unknown: ${own?.node} does not answer.`;
+  Object.assign(pools, nothing(), { problem, isFailure: true });
+  return true;
+}
+
 async function load() {
-  /** @type {typeof pools} */
-  const found = { list: null, unclaimed: [], chosen: null, problem: null, isFailure: false };
-  if (cluster.denied === null && cluster.lead === null) {
-    Object.assign(pools, found, { problem: 'No master leads now, and only the active master knows the pools.', isFailure: true });
-    return;
-  }
+  const found = nothing();
+  if (dropWithoutMaster()) return;
   try {
     /** @type {{pools: Pool[], unclaimed?: Unclaimed[]}} */
     const { pools: list, unclaimed } = await read('v1/pools');
@@ -157,8 +175,10 @@ export function start() {
   let source = '';
   onCluster(() => {
     const before = source;
-    source = JSON.stringify([leader(), cluster.isSettled, cluster.denied]);
-    if (source !== before) refresh();
+    source = JSON.stringify([leader(), cluster.isSettled, cluster.connected, cluster.denied]);
+    if (source === before) return;
+    if (dropWithoutMaster()) changes.dispatchEvent(new Event('change'));
+    refresh();
   });
   onArrival(refresh);
   follow();

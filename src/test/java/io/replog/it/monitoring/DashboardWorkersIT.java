@@ -18,6 +18,7 @@ import io.replog.it.harness.TestCluster;
 import io.replog.it.harness.TestNode;
 import java.net.URI;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -153,7 +154,7 @@ class DashboardWorkersIT {
   }
 
   @Test
-  @Order(Integer.MAX_VALUE - 1) // the header keeps the dropped appends
+  @Order(Integer.MAX_VALUE - 2) // the header keeps the dropped appends
   void parkedDeferredAndDroppedJobsCountApartAndTheUserEndsTheirWaits() {
     String timer = "hooks/" + MARKUP;
     write(timer, "\"remind\"");
@@ -182,6 +183,8 @@ class DashboardWorkersIT {
     assertThat(page.locator("#job .error")).hasText(MARKUP);
     assertThat(page.locator("body :is(img, script, b)")).hasCount(0);
     Chromium.assertAccessibleAtEverySize(page, "jobs");
+    assertThat(page.locator("#job .figures")).containsText(Pattern.compile("waits\\d+ s"));
+    parkAgainBeforeThePageLooks();
     confirm("#retry");
     assertThat(page.locator("#job-result")).containsText("Retried.");
     assertThat(finish("caller", "hooks/").number("attempt")).isEqualTo(1);
@@ -205,6 +208,49 @@ class DashboardWorkersIT {
     assertThat(state).hasText("! 2 appends dropped");
     assertThat(page.locator("#behind")).containsText("No other append waits.");
     assertThat(header).not().containsText(Pattern.compile("parked|deferred"));
+  }
+
+  /** The job then has the same state, position and attempt as before the retry. */
+  private void parkAgainBeforeThePageLooks() {
+    page.route(
+        "**/v1/leases/**",
+        route -> {
+          var retried = route.fetch();
+          endLease(Map.of("action", "park", "error", "once more"));
+          route.fulfill(new Route.FulfillOptions().setResponse(retried));
+        });
+    confirm("#retry");
+    assertThat(page.locator("#job .error")).hasText("once more");
+    assertThat(page.locator("#retry")).isEnabled();
+    assertThat(page.locator("#job-result")).isEmpty();
+    page.unrouteAll();
+  }
+
+  @Test
+  @Order(Integer.MAX_VALUE - 1) // leaves stuck streams
+  void aLargePoolListsParkedJobsFirstAndDeferredOnesByTimeAndOpensEveryJob() {
+    for (int i = 100; i < 210; i++) {
+      master.put("/v1/stream/hooks/deferred-" + i, "1").expect(201);
+      endLease(Map.of("action", "defer", "delayMs", Duration.ofDays(212 - i).toMillis()));
+      master.put("/v1/stream/hooks/failing-" + i, "1").expect(201);
+      failOnce("caller", "hooks/", "error " + i);
+    }
+    write("hooks/parked", "1");
+    endLease(Map.of("action", "park", "error", "given up"));
+    String pool = "?view=workers&reader=caller&prefix=hooks/&stream=hooks/";
+    open(cluster.secondary(0).url(), pool + "parked");
+
+    Locator rows = page.locator("#behind tbody tr");
+    assertThat(page.locator("#job .error")).hasText("given up");
+    assertThat(rows.first()).containsText("hooks/parked");
+    assertThat(rows.filter(new Locator.FilterOptions().setHasText("deferred")).first())
+        .containsText(Pattern.compile("deferred-209.*due in 3 days"));
+    assertThat(rows.getByText(Pattern.compile("failing-209|deferred-100"))).hasCount(0);
+
+    open(cluster.secondary(0).url(), pool + "failing-209");
+    assertThat(page.locator("#job .error")).hasText("error 209");
+    open(cluster.otherMaster(cluster.active()).url(), pool + "deferred-100");
+    assertThat(page.locator("#job .figures")).containsText("in 112 days");
   }
 
   @Test
@@ -299,7 +345,7 @@ class DashboardWorkersIT {
     assertThat(page.locator("#compaction")).hasText("Unknown, because no master leads now.");
     assertThat(page.locator("[data-disk=secondary-0]")).containsText("in order");
     assertThat(page.locator("#disks")).containsText("does not answer");
-    page.locator("#stuck").getByText("No master leads").click();
+    page.locator("#stuck").getByText("No master leads: master-0 and master-1 are away").click();
     assertShown("replication");
     ignoreErrors("404|50[23]");
   }

@@ -36,6 +36,9 @@ final class ClassArchive {
 
   private static final Set<Path> TRIED = new HashSet<>();
 
+  /** False during a test that starts too few JVMs to repay the build of a cache. */
+  static volatile boolean mayBuild = true;
+
   private final Path jar;
   private final boolean isCurrent;
   private final List<String> layout;
@@ -60,7 +63,7 @@ final class ClassArchive {
   }
 
   /**
-   * Returns the JVM options that use a cache; no options if the JVM could not build it.
+   * Returns the JVM options that use a cache; no options if there is none.
    *
    * @param jar an absolute path without symbolic links
    * @param jvm the other options; compact object headers need a cache of their own
@@ -69,7 +72,7 @@ final class ClassArchive {
   static synchronized List<String> options(Path jar, List<String> jvm, List<String> arguments) {
     try {
       ClassArchive archive = new ClassArchive(jar, jvm);
-      if (TRIED.add(archive.ofNodes)) {
+      if (mayBuild && TRIED.add(archive.ofNodes)) {
         archive.buildUnlessPresent();
       }
       return archive.optionsFor(arguments);

@@ -15,6 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.extension.AfterAllCallback;
 import org.junit.jupiter.api.extension.AfterEachCallback;
+import org.junit.jupiter.api.extension.BeforeEachCallback;
 import org.junit.jupiter.api.extension.ExtensionContext;
 import org.junit.jupiter.api.extension.LifecycleMethodExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
@@ -25,7 +26,8 @@ import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
  * processes' output and keeps their files.
  */
 public final class Processes
-    implements AfterEachCallback,
+    implements BeforeEachCallback,
+        AfterEachCallback,
         AfterAllCallback,
         TestExecutionExceptionHandler,
         LifecycleMethodExecutionExceptionHandler {
@@ -167,7 +169,13 @@ public final class Processes
   }
 
   @Override
+  public void beforeEach(ExtensionContext context) {
+    ClassArchive.mayBuild = !context.getTags().contains("quick");
+  }
+
+  @Override
   public void afterEach(ExtensionContext context) {
+    ClassArchive.mayBuild = true;
     if (!perClass) {
       close();
     }

@@ -3,9 +3,11 @@ package io.replog.it.manual;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.replog.it.harness.NodeApi;
 import io.replog.it.harness.Ports;
 import io.replog.it.harness.Processes;
 import io.replog.it.harness.ReplogProcess;
+import io.replog.it.harness.TestNode;
 import io.replog.it.harness.Wait;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -73,6 +75,8 @@ class ReadmeIT {
         TO_START,
         cluster,
         () -> cluster.output().contains("The cluster is ready."));
+    // a node's first read loads classes, and must not use up the delay that a step observes
+    new NodeApi(TestNode.url(port + NODES - 1)).get("/messages").expect(200);
     steps.forEach(step -> check(step, port));
     MatchResult stream = STREAM.matcher(readme).results().findFirst().orElseThrow();
     assertThat(stream.start()).as("the README's order").isGreaterThan(steps.getLast().end());

@@ -12,6 +12,7 @@ import io.replog.it.harness.TestNode;
 import io.replog.it.harness.Wait;
 import java.io.IOException;
 import java.io.InputStream;
+import java.net.http.HttpResponse;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
 import java.nio.file.Files;
@@ -101,28 +102,43 @@ record FrozenCluster(Path directory, Json expected) {
   }
 
   /** Compares the streams and the readers' positions, with their offsets and settings. */
-  void assertStreams(NodeApi node) throws IOException {
+  void assertStreams(NodeApi node) {
     for (Json read : expected.list("reads")) {
-      String path = read.text("path");
-      Answer answer = LongLivedData.read(node, path);
-      if (read.text("method").equals("HEAD")) {
-        answer = node.send("HEAD", path, "", new byte[0]);
-      } else if (read.has("body")) {
-        try (InputStream body = node.open(path).body()) {
-          assertThat(new String(body.readAllBytes(), ISO_8859_1).equals(read.text("body")))
-              .as("%s has the body of %s", answer, read)
-              .isTrue();
-        }
+      String what = "%s %s of %s".formatted(read.text("method"), read.text("path"), node.url());
+      Wait.until(what + " is not 503", NodeApi.LONGEST, () -> compareUnless503(node, read, what));
+    }
+  }
+
+  /** Sends the request once. Returns false for 503, and fails unless any other answer is right. */
+  private static boolean compareUnless503(NodeApi node, Json read, String what) throws IOException {
+    HttpResponse<?> response;
+    String body = "";
+    boolean isHead = read.text("method").equals("HEAD");
+    if (isHead) {
+      response = node.send("HEAD", read.text("path"), "", new byte[0]).response();
+    } else {
+      HttpResponse<InputStream> opened = node.open(read.text("path"));
+      try (InputStream bytes = opened.body()) {
+        body = new String(bytes.readAllBytes(), ISO_8859_1);
       }
-      answer.expect((int) read.number("status"));
-      if (read.has("headers")) {
-        for (var header : read.at("headers").node().entries()) {
-          assertThat(answer.header(header.getKey()))
-              .as("%s of %s", header.getKey(), answer)
-              .contains(header.getValue().getStringValue());
-        }
+      response = opened;
+    }
+    if (response.statusCode() == 503) {
+      return false;
+    }
+    String shown = what + " -> " + body.substring(0, Math.min(body.length(), 500));
+    assertThat(response.statusCode()).as("status of %s", shown).isEqualTo(read.number("status"));
+    if (!isHead && read.has("body")) {
+      assertThat(body.equals(read.text("body"))).as("%s has the body of %s", shown, read).isTrue();
+    }
+    if (read.has("headers")) {
+      for (var header : read.at("headers").node().entries()) {
+        assertThat(response.headers().firstValue(header.getKey()))
+            .as("%s of %s", header.getKey(), shown)
+            .contains(header.getValue().getStringValue());
       }
     }
+    return true;
   }
 
   /** Compares the state and the attempts of each job that fails or waits. */

@@ -11,8 +11,10 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -38,6 +40,8 @@ class DocsTest {
           Pattern.compile("\"(?<title>[A-Z][^\"\n]*)\" in docs/(?<page>[\\w/-]+\\.md)"),
           Pattern.compile("docs/(?<page>[\\w/-]+\\.md), \"(?<title>[^\"\n]+)\""));
   private static final Path README = Path.of("README.md");
+
+  private final Map<Path, List<String>> anchors = new HashMap<>();
 
   @Test
   void everyRelativeLinkHasATarget() throws IOException {
@@ -135,12 +139,10 @@ class DocsTest {
   }
 
   private static List<String> mentions(byte[] content) {
-    return MENTION
-        .matcher(new String(content, UTF_8))
-        .results()
-        .map(MatchResult::group)
-        .distinct()
-        .toList();
+    String text = new String(content, UTF_8);
+    return text.contains("docs/") // much quicker than the pattern, and most files have none
+        ? MENTION.matcher(text).results().map(MatchResult::group).distinct().toList()
+        : List.of();
   }
 
   /** Drawings have a title for screen readers, and colors for dark pages. */
@@ -268,14 +270,15 @@ class DocsTest {
     }
   }
 
-  private static boolean hasTarget(Path document, String target) {
+  private boolean hasTarget(Path document, String target) {
     int hash = target.indexOf('#');
     String name = hash < 0 ? target : target.substring(0, hash);
     Path file = name.isEmpty() ? document : document.resolveSibling(name).normalize();
     if (!Files.exists(file)) {
       return false;
     }
-    return hash < 0 || anchors(file).contains(target.substring(hash + 1));
+    return hash < 0
+        || anchors.computeIfAbsent(file, DocsTest::anchors).contains(target.substring(hash + 1));
   }
 
   /**

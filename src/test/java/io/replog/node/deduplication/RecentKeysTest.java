@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.replog.core.AppendRequest;
 import io.replog.core.Deduplicator.Earlier;
+import io.replog.core.Entry;
 import io.replog.core.Frame;
 import io.replog.core.FrameCodec;
 import io.replog.core.Hash;
@@ -179,13 +180,16 @@ class RecentKeysTest implements NodeLoop {
   }
 
   private long search(String key) {
-    return log.reversed().stream()
-        .map(Frame::first)
-        .takeWhile(entry -> timestamp - entry.timestamp() <= MAX_MILLIS)
-        .filter(entry -> key.equals(entry.key()))
-        .mapToLong(entry -> entry.sequence())
-        .findFirst()
-        .orElse(0);
+    for (int i = log.size() - 1; i >= 0; i--) {
+      Entry entry = log.get(i).first();
+      if (timestamp - entry.timestamp() > MAX_MILLIS) {
+        break;
+      }
+      if (key.equals(entry.key())) {
+        return entry.sequence();
+      }
+    }
+    return 0;
   }
 
   private RecentKeys start(Duration windowAge) {

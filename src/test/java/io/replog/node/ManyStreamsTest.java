@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** One master whose table is large. */
@@ -41,6 +42,8 @@ class ManyStreamsTest {
     assertThat(outcomes).hasSize(1024).hasOnlyElementsOfType(StreamOutcome.Appended.class);
   }
 
+  @Tag("slow")
+  @Tag("simulated")
   @Test
   void anErasureCountsDownTheStreamsWhoseStateItRewrites() {
     master.compacts = true;

@@ -64,6 +64,8 @@ class ProducerSweepTest {
     assertThat(tableBytes()).isLessThanOrEqualTo(LIMIT / 2);
   }
 
+  @Tag("slow")
+  @Tag("simulated")
   @Test
   void byDefaultNoKeyAndNoProducerOfAReleasedClientIsForgotten() {
     String digits = "0123456789abcdef".repeat(2);
@@ -93,6 +95,8 @@ class ProducerSweepTest {
     assertThat(idsOf("s0")).as("the master has swept this row").isEqualTo(ids);
   }
 
+  @Tag("slow")
+  @Tag("simulated")
   @Test
   void byDefaultATableOfKeysStaysFullAndTheMasterWritesNothing() {
     start(null);

@@ -97,6 +97,8 @@ class ManyForksTest {
     }
   }
 
+  @Tag("slow")
+  @Tag("simulated")
   @Test
   void bothFindExactlyTheAppendsThatAStreamReads() throws UnreadableStreamException {
     for (int seed = 0; seed < 150; seed++) {
@@ -147,6 +149,8 @@ class ManyForksTest {
     }
   }
 
+  @Tag("slow")
+  @Tag("simulated")
   @Test
   void theAuditFindsOneLiveAppendAmongVeryManyDeadOnes() {
     ForkTable log = Shape.CHAIN_OF_CUT_STREAMS.build(new ForkTable(8 << 20), i -> i <= 25_000);
@@ -158,6 +162,8 @@ class ManyForksTest {
     live.stream().forEach(at -> assertRefused(log, live, at, 1));
   }
 
+  @Tag("slow")
+  @Tag("simulated")
   @ParameterizedTest
   @EnumSource
   void tenTimesTheForksTakeAtMostFifteenTimesTheSteps(Shape shape) {

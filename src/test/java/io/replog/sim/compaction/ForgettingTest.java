@@ -114,6 +114,8 @@ class ForgettingTest {
     assertThat(progress().checked()).hasSize(4);
   }
 
+  @Tag("slow")
+  @Tag("simulated")
   @Test
   void anAbsentStandbyOutlivesARestartOfAllAndErasesBeforeItIsReady() {
     start();
@@ -252,6 +254,8 @@ class ForgettingTest {
     assertThat(results).hasOnlyElementsOfType(EraseResult.Sealed.class);
   }
 
+  @Tag("slow")
+  @Tag("simulated")
   @Test
   void aLaterEraAndADamagedObjectHoldTheErasureAndALateUploadGoesToo() {
     ArchivingCluster archiving = new ArchivingCluster(1);

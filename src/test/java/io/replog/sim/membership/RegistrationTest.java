@@ -17,6 +17,7 @@ import io.replog.storage.SimDisk;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The registrations that a master accepts from secondaries. */
@@ -80,6 +81,8 @@ class RegistrationTest {
         .containsExactly(NodeStatus.SUSPECTED);
   }
 
+  @Tag("slow")
+  @Tag("simulated")
   @Test
   void theNumberOfRegistrationsIsLimited() {
     for (int i = 2; i < 100; i++) {

@@ -16,6 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -76,6 +77,8 @@ class ConfirmedReadsTest {
     scenario.await("the others expire too", () -> streams() == 0);
   }
 
+  @Tag("slow")
+  @Tag("simulated")
   @ParameterizedTest
   @ValueSource(strings = {"master-0", "master-1", "secondary-0"})
   void aStreamLivesUntilOneTtlAfterItsLastLiveRead(String id) {
@@ -93,6 +96,8 @@ class ConfirmedReadsTest {
     scenario.await("the stream expires", () -> streams() == 0);
   }
 
+  @Tag("slow")
+  @Tag("simulated")
   @ParameterizedTest
   @ValueSource(strings = {"master-0", "master-1", "secondary-0"})
   void aStreamOutlivesThePartitionOfTheOnlyNodeThatUsesIt(String id) {

@@ -8,6 +8,7 @@ import io.replog.sim.harness.Scenario;
 import io.replog.sim.harness.SimNode;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A client repeats an append after others have pushed its key out of the window. */
@@ -17,6 +18,8 @@ class FloodTest {
   private final SimNode first = clients.first;
   private final SimNode second = clients.second;
 
+  @Tag("slow")
+  @Tag("simulated")
   @Test
   void aKeyOutlastsAFloodATrimAndTwoTakeovers() {
     long sequence = clients.once(first).firstSequence();

@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** A secondary confirms its reads over the replication link, and otherwise over HTTP. */
@@ -36,6 +37,8 @@ class LinkReadsTest implements PlantedPortBug {
     return isLost.test(message) ? List.of() : List.of(message);
   }
 
+  @Tag("slow")
+  @Tag("simulated")
   @Test
   void noSecondaryAnswersFromAnOldConfirmation() {
     for (int seed = 1; seed <= 3; seed++) {

@@ -20,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
@@ -32,6 +33,8 @@ class FullNodeTest {
   }
 
   /** The bits of the seed choose the variant. */
+  @Tag("slow")
+  @Tag("simulated")
   @ParameterizedTest
   @MethodSource("seeds")
   void theStreamSurvivesAPowerFailureAndATakeoverAtThatMoment(int seed) throws IOException {

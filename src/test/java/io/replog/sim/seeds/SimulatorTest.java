@@ -33,6 +33,13 @@ class SimulatorTest {
     SimulatorMain.quiet(Level.INFO);
   }
 
+  @Test
+  void keepsEveryPropertyInOneRunWithAllFaults() {
+    runWithoutViolation(1, Profile.named("everything+streams"));
+  }
+
+  @Tag("slow")
+  @Tag("simulated")
   @ParameterizedTest
   @FieldSource("io.replog.sim.seeds.Profile#ALL")
   void keepsEveryPropertyUnderTheFirstSeed(Profile profile) {

@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Counts all bytes that a node reads from its start until it serves. */
@@ -41,6 +42,8 @@ class ShortStartTest {
           1,
           PlantedPortBug.NONE);
 
+  @Tag("slow")
+  @Tag("simulated")
   @Test
   void aTenfoldLogAddsOnlyHeadersAfterAStopOrAKill() {
     SimulatorMain.quiet(Level.OFF);

@@ -221,6 +221,8 @@ class ClaimsTest {
     assertThat(view("o/").totals().oldestWaitMillis()).isBetween(11_900L, 12_100L);
   }
 
+  @Tag("slow")
+  @Tag("simulated")
   @Test
   void aPoolWhoseWorkersAreDeadStaysAndViewsOfOtherPoolsDoNotDisplaceIt() {
     begin(new ClaimLimits(2, 1 << 20, 10));

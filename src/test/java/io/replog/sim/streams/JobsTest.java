@@ -24,6 +24,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 import java.util.function.ToIntFunction;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -124,6 +125,8 @@ class JobsTest {
     assertThat(take(16)).hasSize(16);
   }
 
+  @Tag("slow")
+  @Tag("simulated")
   @ParameterizedTest
   @ValueSource(ints = {0, 2})
   void afterTwoCrashesJobsThatNeverEndAllRunWithinThreeMinutes(int limit) {
@@ -151,6 +154,8 @@ class JobsTest {
   }
 
   /** The good jobs outlast the fatal one, or end at different times. */
+  @Tag("slow")
+  @Tag("simulated")
   @ParameterizedTest
   @CsvSource({"1, 7, 9", "2, 7, 0", "3, 4, 0", "3, 0, 9"})
   void aJobThatKillsItsWorkerAfterRenewalsIsParkedAlone(int limit, int fatalStep, int goodSteps) {
@@ -170,6 +175,8 @@ class JobsTest {
     assertThat(row("o/flood/7").job("reader").hold()).isEqualTo(JobState.Hold.PARKED);
   }
 
+  @Tag("slow")
+  @Tag("simulated")
   @Test
   void aFatalJobIsParkedWhileATrialHangsInAnotherWorker() {
     maxAttempts = 2;
@@ -498,6 +505,8 @@ class JobsTest {
     assertThat(act(job, lease -> new LeaseAction.Defer(lease, 1000, true, false))).isEqualTo(DONE);
   }
 
+  @Tag("slow")
+  @Tag("simulated")
   @Test
   void waitsBeyondThePoolsMemoryEachEndOnTimeWithFewScans() {
     limits = new ClaimLimits(1, 4000, 1000);

@@ -16,6 +16,7 @@ import io.replog.sim.seeds.Profile;
 import io.replog.sim.seeds.Simulation;
 import java.time.Duration;
 import java.util.function.Consumer;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** The recent appends to streams, across changes of the master. */
@@ -26,6 +27,8 @@ class KeyFloodTest {
   private final SimNode founder = scenario.node("master-0");
   private final SimNode standby = scenario.node("master-1");
 
+  @Tag("slow")
+  @Tag("simulated")
   @Test
   void aRandomRunRepeatsTheAppendsOfForgottenProducers() {
     var outcome = Simulation.run(9, Profile.named("calm+streams"), PlantedPortBug.NONE);

@@ -329,7 +329,7 @@ class SharedRequestsIT {
   private static Client connect(String library, String urls, String token, boolean shares) {
     return requireNonNull(drivers.get(library))
         .connect(
-            Map.of("urls", urls, "token", token, "patienceMs", 120_000, "shareRequests", shares));
+            Map.of("urls", urls, "token", token, "patienceMs", 100_000, "shareRequests", shares));
   }
 
   private static String newPrefix() {

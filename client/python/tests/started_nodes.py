@@ -145,6 +145,12 @@ class WithoutNodes(Outside):
     def test_the_error_of_a_missing_command_says_how_to_install_it(self):
         self.assertIn("cannot run replog: No such file", self.error(REPLOG_COMMAND="", PATH=str(self.project)))
 
+    def test_a_test_that_fails_shows_the_warnings_of_its_node(self):
+        (command := self.project / "node").write_text("#!/bin/sh\necho http://127.0.0.1:1; echo a warning >&2; cat\n")
+        command.chmod(0o755)
+        output = self.start(START.replace("pass", "1 / 0"), REPLOG_COMMAND=str(command)).communicate()[0]
+        self.assertRegex(output, "(?s)^a warning\n.*ZeroDivisionError")
+
     def test_the_error_of_an_old_command_has_what_it_has_printed(self):
         self.assertRegex(self.error(REPLOG_COMMAND=RELEASED_JAR), "(?s)without a URL.*\n.*test-node")
 

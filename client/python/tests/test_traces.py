@@ -1,5 +1,6 @@
 """Each call and each job is a span, and a job continues the trace of its first append."""
 
+import asyncio
 import os
 import subprocess
 import sys
@@ -53,6 +54,24 @@ class Blocking(TracedTest):
         self.assertEqual([one.kind.name for one in chain], ["CONSUMER", "PRODUCER"] * 2)
         for writes in writes_of(self.wire)[:2]:
             self.assertEqual(["traceparent" in write for write in writes], [True, False])
+
+    def test_a_message_sends_its_traceparent(self):
+        self.traced.append_message("a")
+        self.assertEqual([request.headers["traceparent"] for request in self.wire.requests], [traceparent_of(*spans())])
+
+    def test_a_commit_that_fits_only_without_its_trace_is_stored(self):
+        def writes(length):
+            return [replog.Write(name, ["x" * (length if name == self.names[0] else 0)]) for name in self.names]
+
+        self.traced.commit(writes(0))
+        self.traced.commit(writes(2**23 - len(self.wire.requests[0].body) + 100))
+        self.assertEqual(["traceparent" in writes[0] for writes in writes_of(self.wire)], [True, True, False])
+        self.assertEqual(self.node.read(self.names[1]).values, ["", ""])
+
+    def test_a_job_that_returns_at_its_time_limit_has_failed(self):
+        self.traced.append(self.names[0], VALUE)
+        [job] = self.work(1, lambda job: (asyncio.sleep if self.is_async else job.stop.wait)(WAIT), time_limit=0.1)
+        self.assertEqual(job.status.status_code.name, "ERROR")
 
     def test_a_trace_that_is_not_sampled_stays_so_in_its_job(self):
         unsampled = trace.NonRecordingSpan(trace.SpanContext(7, 8, is_remote=True))

@@ -2,7 +2,7 @@
 import type { Appends } from "./appends.js";
 import type { Call, Cluster } from "./cluster.js";
 import { type Creation, type StreamSettings, creationOf, refusesCall, requireType } from "./creation.js";
-import { OutcomeUnknownError, ReplogError, named, textOf } from "./errors.js";
+import { OutcomeUnknownError, ReplogError, isRefusal, named, textOf } from "./errors.js";
 import { randomId } from "./ids.js";
 import { type CallOptions, known } from "./options.js";
 import { type Answer, refusal } from "./outcomes.js";
@@ -87,6 +87,10 @@ export async function commit(cluster: Cluster, appends: Appends, writes: Write[]
       if (!(error instanceof ReplogError)) throw error;
       const failed = failedOf(error, names);
       if (trace && cluster.tracing?.noteRefusal(error)) return post(call, numbers, error instanceof OutcomeUnknownError);
+      if (trace && isRefusal(error, 413)) {
+        traceparent = undefined; // the commit may fit without its trace
+        return post(call, numbers, error instanceof OutcomeUnknownError);
+      }
       if (callId && refusesCall(error)) {
         callId = undefined;
         return post(call, numbers, error instanceof OutcomeUnknownError);

@@ -82,7 +82,11 @@ function parseUrl(text: string): URL {
   return new URL(text, base);
 }
 
+/** A client of these nodes ignores the environment's token, which belongs to another cluster. */
+export const urlsOfTestNodes = new Set<string>();
+
 export function tokenOf(options: ClientOptions): TokenSource | undefined {
+  if (urlsOf(options).every((url) => urlsOfTestNodes.has(url))) return options.token;
   const { REPLOG_TOKEN: token, REPLOG_TOKEN_FILE: file } = environment;
   return options.token ?? (token || (file ? () => readToken(file) : undefined));
 }

@@ -1,5 +1,6 @@
 /// <reference lib="esnext.disposable" preserve="true" />
 // Starts a real node for a test. This entry is only for Node.
+import { urlsOfTestNodes } from "./options.js";
 
 /** A master without secondaries on a free loopback port. It has its own temporary directory, and asks for no token. */
 export interface TestNode extends AsyncDisposable {
@@ -51,7 +52,9 @@ export async function startNode(): Promise<TestNode> {
   const handles = [child, child.stdin, child.stdout, child.stderr];
   for (const handle of handles) handle.unref();
   const restoreProxy = bypassProxy(new URL(url).host);
+  urlsOfTestNodes.add(url);
   const stop = () => {
+    urlsOfTestNodes.delete(url);
     for (const handle of handles) handle.ref();
     child.stdin.destroy();
     restoreProxy();

@@ -270,6 +270,7 @@ class Attempt<T> {
     const { handler } = this.#worker;
     if (kindOf(await handler(job)).endsWith("Generator")) throw new TypeError(YIELDS); // through a wrapper
     await this.#verdict.finishing; // the handler has not awaited it
+    if (this.#stoppedBy === "time limit" && !this.#verdict.isDone) throw new DOMException("the time limit has ended the work", "TimeoutError"); // marks the span
   }
 
   #tick(): number {

@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any, NamedTuple
 
 from ._cluster import Cluster, until
-from ._errors import OutcomeUnknownError, ReplogError
+from ._errors import OutcomeUnknownError, ReplogError, says
 from ._json import ToJson, to_json
 from ._once import Call, refuses_call, store_once
 from ._outcomes import refusal
@@ -117,6 +117,8 @@ class _Sender:
         except ReplogError as error:
             if self._call and refuses_call(error):
                 self._call = None
+            elif traceparent and says(error, 413):  # the commit may fit without its trace
+                self._traceparent = None
             elif not (traceparent and traceparents.note_refusal(error)):
                 raise
         return await self.send(producer)

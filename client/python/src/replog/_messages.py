@@ -13,7 +13,7 @@ from ._producers import Key, text_of_key
 from ._repetitions import Repetitions
 from ._request import Request
 from ._response import MAX_BYTES, Response, TooLong
-from ._traces import traced, traced_items
+from ._traces import traced_items, traced_write
 
 _LEAST_PAGE, _MOST_PAGE = 256, 8192  # messages
 _FEWEST = 8  # so many of the longest messages fit into a response, also if JSON escapes each character
@@ -27,7 +27,6 @@ class Message:
     text: str
 
 
-@traced("append_message", kind="PRODUCER")
 async def append_message(
     cluster: Cluster,
     text: str,
@@ -46,9 +45,16 @@ async def append_message(
     repetitions = Repetitions(cluster, {"message": text, "w": w, "timeoutMs": round(timeout * 1000), "key": key})
     request = Request("POST", "/messages", {}, {"Content-Type": JSON}, is_write=True, timeout=timeout + 20)
     request.until, request.lane = until(deadline), "messages"  # one slow secondary must not hold up the streams
+    return await _send(repetitions, request, f"w={w} was not met within {timeout} s")
+
+
+@traced_write("append_message")
+async def _send(repetitions: Repetitions, request: Request, if_unmet: str, traceparent: str | None = None) -> int:
+    if traceparent:
+        request.headers = {**request.headers, "traceparent": traceparent}
     status, sequence = await repetitions.send(request)
     if status == 202:
-        raise OutcomeUnknownError(f"the master has message {sequence}, but w={w} was not met within {timeout} s")
+        raise OutcomeUnknownError(f"the master has message {sequence}, but {if_unmet}")
     return sequence
 
 

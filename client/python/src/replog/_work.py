@@ -256,6 +256,8 @@ class _Attempt:
                 returned = await self._cluster.runtime.call(partial(self._worker.handler, job))
                 if inspect.isgenerator(returned) or inspect.isasyncgen(returned):  # through a wrapper
                     raise TypeError(_YIELDS)
+                if self._stopped_by == "time limit" and not self._verdict.is_done:
+                    raise TimeoutError  # marks the span
         except Exception as error:
             return error
         except BaseException as error:

@@ -37,20 +37,21 @@ def start_node() -> Iterator[Node]:
     The command is `replog` on the PATH, or REPLOG_COMMAND: the path of an executable or of a jar. Raises RuntimeError
     if the command is missing or starts no node. The node's warnings go to sys.stderr when it has stopped.
     """
-    command = _command()
+    command, url = _command(), None
     with tempfile.TemporaryFile() as log:
-        with _running(command, log) as output:
-            if url := next((line.decode().strip() for line in output if line.startswith(b"http://")), None):
-                urls_of_test_nodes.add(url)
-                try:
+        try:
+            with _running(command, log) as output:
+                if url := next((line.decode().strip() for line in output if line.startswith(b"http://")), None):
+                    urls_of_test_nodes.add(url)
                     yield Node(url)
-                finally:
-                    urls_of_test_nodes.discard(url)
-        log.seek(0)
-        errors = log.read().decode(errors="replace")
+        finally:
+            log.seek(0)
+            errors = log.read().decode(errors="replace")
+            if url:
+                urls_of_test_nodes.discard(url)
+                print(errors, end="", file=sys.stderr)
     if not url:
         raise RuntimeError(f"`{' '.join(command)}` has ended without a URL. {_ADVICE}\n{errors}".strip())
-    print(errors, end="", file=sys.stderr)
 
 
 def _command() -> list[str]:

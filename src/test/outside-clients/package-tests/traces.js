@@ -1,6 +1,7 @@
 // The spans of calls and jobs, with OpenTelemetry's SDK.
 import assert from "node:assert/strict";
 import { randomUUID } from "node:crypto";
+import { once } from "node:events";
 import { cpSync, readFileSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
@@ -116,6 +117,22 @@ test("no span has a value, a key or a token, also after a failure whose text has
   assert.doesNotMatch(JSON.stringify(spans.map(({ name, attributes, events, links, status }) => [name, attributes, events, links, status])), new RegExp(`secret|${TOKEN}`));
   const failed = spans.filter(({ status }) => status.code === SpanStatusCode.ERROR).map(({ name, attributes }) => `${name} ${attributes["error.type"]}`);
   assert.deepEqual(failed, ["replog.append NotFoundError", "replog.list_streams _OTHER", "replog.job PaymentError", "replog.job _OTHER"]);
+});
+
+test("a job that returns at its time limit has failed", async () => {
+  const [prefix, client] = [newPrefix(), connect({ openTelemetry })];
+  await client.append(`${prefix}a`, 1, { create: true });
+  await workFor(1, client, prefix, (job) => once(job.signal, "abort"), { timeLimitMs: 100 });
+  assert.deepEqual(named("replog.job").map(({ status }) => status.code), [SpanStatusCode.ERROR]);
+});
+
+test("a commit that fits only without its trace is stored", async (t) => {
+  const [names, { url, requests }] = [await streamsOf(8), await relay(t)];
+  const commit = (length) => connect({ urls: url, openTelemetry }).commit(names.map((stream, index) => ({ stream, append: ["x".repeat(index ? 0 : length)] })));
+  await commit(0);
+  await commit(2 ** 23 - requests[0].body.length + 100);
+  assert.deepEqual(requests.map((request) => "traceparent" in writesOf(request)[0]), [true, true, false]);
+  assert.deepEqual(await valuesOf(names[1]), ["", ""]);
 });
 
 test("a client without the option makes no span, and a wrong value of it is refused", async (t) => {

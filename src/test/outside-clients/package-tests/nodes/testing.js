@@ -48,7 +48,7 @@ test("parallel tests each start a node, run a worker, skip a timer, and leave no
   const { directory, env, left } = outside(t, { "a.test.mjs": source, "b.test.mjs": source });
   const proxy = await relay(t, () => html(403));
   proxy.server.on("connect", (_, socket) => socket.end("HTTP/1.1 403 Forbidden\r\n\r\n"));
-  const ofDeveloper = { REPLOG_URL: proxy.url, REPLOG_TOKEN: "of-another-cluster", NODE_USE_ENV_PROXY: "1", HTTP_PROXY: proxy.url, http_proxy: undefined, NO_PROXY: undefined, no_proxy: undefined };
+  const ofDeveloper = { REPLOG_URL: proxy.url, REPLOG_TOKEN: undefined, REPLOG_TOKEN_FILE: "absent", NODE_USE_ENV_PROXY: "1", HTTP_PROXY: proxy.url, http_proxy: undefined, NO_PROXY: undefined, no_proxy: undefined };
   assert.match(await node(directory, ["--test", "--test-concurrency=2", "--test-reporter=tap"], { ...env, ...ofDeveloper }), /^# pass 2\n# fail 0$/m);
   assert.deepEqual(left(), { files: 0, processes: 0 });
 });

@@ -138,6 +138,40 @@ class ClientTracingTest {
   }
 
   @Test
+  void aCommitThatIsTooLongWithItsTraceGoesWithoutIt() throws Exception {
+    node.answers(413, PROBLEM, "{}");
+    assertThat(client.commit(List.of(Write.append("a", JSON, VALUE)))).containsExactly("1");
+
+    assertThat(shared())
+        .map(one -> one.body().contains("traceparent"))
+        .containsExactly(true, false);
+  }
+
+  @Test
+  void theSpanOfAForkNamesTheFork() throws Exception {
+    client.stream("s").fork("f", NamedStream.NOW, null);
+
+    assertThat(spanOn("f").getName()).isEqualTo("replog.fork");
+  }
+
+  @Test
+  void aJobThatReturnsAtItsTimeLimitHasFailed() throws Exception {
+    offerPage("null");
+    Claim.Handler handler =
+        _ -> {
+          while (spans.isEmpty() && !Thread.interrupted()) {
+            LockSupport.park();
+          }
+          return spans.isEmpty() ? Claim.Result.DONE : Claim.Result.DONE_AND_STOP;
+        };
+    client
+        .worker("r", "", Worker.Options.DEFAULT.withTimeLimit(Duration.ofMillis(200)), handler)
+        .run();
+
+    assertFailed(spans.getFirst(), "FAILED");
+  }
+
+  @Test
   void sharedAppendsLeaveTheMemberOutOnceAnOldMasterHasRefusedIt() throws Exception {
     refusesMember = true;
     appendAtOnce();
@@ -236,6 +270,16 @@ class ClientTracingTest {
   }
 
   private void work(String traceparent, Claim.Handler handler) throws Exception {
+    offerPage(traceparent);
+    sdk.inRequest(
+        0,
+        () -> {
+          client.work("r", "", Claim.Options.DEFAULT, handler);
+          return true;
+        });
+  }
+
+  private void offerPage(String traceparent) {
     String page =
         """
         {"name":"s","from":"-1","status":200,"next":"1","lease":"l","attempt":2,"traceparent":%s,
@@ -243,12 +287,6 @@ class ClientTracingTest {
         """
             .formatted(traceparent);
     node.answersTo("/v1/claims/r", 200, JSON, page);
-    sdk.inRequest(
-        0,
-        () -> {
-          client.work("r", "", Claim.Options.DEFAULT, handler);
-          return true;
-        });
   }
 
   private void appendAtOnce() throws Exception {

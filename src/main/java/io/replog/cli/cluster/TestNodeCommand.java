@@ -53,8 +53,7 @@ public final class TestNodeCommand extends ReplogCommand {
     Path data = Files.createTempDirectory("replog-");
     Runtime.getRuntime().addShutdownHook(new Thread(() -> deleteAfter(stopped, data)));
     try {
-      Thread.ofPlatform().daemon().start(this::exitAfterInput);
-      Thread.ofPlatform().daemon().start(() -> announce("http://127.0.0.1:" + port));
+      Thread.ofPlatform().daemon().start(() -> serve("http://127.0.0.1:" + port));
       Map<Property<?>, @Nullable String> options = new HashMap<>();
       options.put(Property.PORT, Integer.toString(port));
       options.put(Property.DATA, data.toString());
@@ -85,7 +84,9 @@ public final class TestNodeCommand extends ReplogCommand {
     }
   }
 
-  private void exitAfterInput() {
+  /** The end of the input counts only once the node is ready, and so has its hook for a stop. */
+  private void serve(String url) {
+    announce(url);
     try {
       System.in.transferTo(OutputStream.nullOutputStream());
     } catch (IOException e) {

@@ -56,6 +56,15 @@ class TestNodeIT {
   }
 
   @Test
+  void anInputThatEndsDuringItsStartIsNoError() throws Exception {
+    launch();
+    node.getOutputStream().close();
+
+    assertLeavesNothing();
+    assertThat(node.errorReader(UTF_8).readAllAsString()).doesNotContain("Exception");
+  }
+
+  @Test
   void onlyAClaimShowsATraceparentAlsoFromTheCache() throws Exception {
     NodeApi api = start();
     api.post("/v1/stream/j/1", "1", "Replog-Create", "{}", "traceparent", TRACE).expect(204);
@@ -90,7 +99,6 @@ class TestNodeIT {
             "test-node");
     node =
         ReplogProcess.builder(command, Map.of("REPLOG_AUTH_TOKENS_FILE", "absent", "PORT", "1"))
-            .redirectError(ProcessBuilder.Redirect.DISCARD)
             .start();
   }
 

@@ -20,13 +20,13 @@ final class Commit {
   private static final String UNKNOWN_CALL = "unknown member \"call\"";
 
   private final List<Write> writes;
-  private final @Nullable String traceparent;
   private final WriteCall call;
 
   /** The index of the append that has the key or the producer, or -1. */
   private final int numbered;
 
   private boolean namesCall;
+  private @Nullable String traceparent;
 
   private record Result(List<String> offsets, boolean isRepeated) {}
 
@@ -104,6 +104,10 @@ final class Commit {
     if (response.status() != 200) {
       ClientException error = node.errorFrom(response);
       if (isTraced && node.traceSupport().learnsRefusalFrom(error)) {
+        return attempt(node);
+      }
+      if (isTraced && error.status() == 413) { // the commit may fit without its trace
+        traceparent = null;
         return attempt(node);
       }
       if (namesCall && error.status() == 400 && ("" + error).contains(UNKNOWN_CALL)) {

@@ -173,10 +173,16 @@ final class Job {
                             + " has reached the time limit, and is stopped"),
                 NANOSECONDS.convert(limit),
                 NANOSECONDS);
+    Claim.Handler limited = // the job's span shows the result
+        one -> {
+          Result result = handler.handle(one);
+          boolean isLate = thread.stopReason() == Stop.TIME_LIMIT && !finish.isSentOrDone();
+          return isLate && result == Result.DONE ? Result.FAILED : result;
+        };
     try {
       return requireNonNull(
           ScopedValue.where(Finish.OF_HANDLER, finish)
-              .call(() -> retries.spans().job(reader, claim, lease.traceparent(), handler)));
+              .call(() -> retries.spans().job(reader, claim, lease.traceparent(), limited)));
     } catch (Wait wait) {
       if (finish.isSentOrDone()) {
         throw new IllegalStateException("a Wait cannot follow finish", wait);

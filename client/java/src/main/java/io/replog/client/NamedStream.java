@@ -295,7 +295,7 @@ public final class NamedStream {
     String[] headers = {
       "Stream-Forked-From", path, "Stream-Fork-Offset", offset, "Stream-TTL", seconds(ttl)
     };
-    run("fork", () -> fork.send(Kind.REPEATABLE_WRITE, "PUT", fork.path, NO_BODY, headers));
+    fork.run("fork", () -> fork.send(Kind.REPEATABLE_WRITE, "PUT", fork.path, NO_BODY, headers));
     return fork;
   }
 

@@ -149,7 +149,8 @@ function endWait(attempt, state) {
   if (attempt?.state !== 'waiting') return;
   Object.assign(attempt, { state, took: performance.now() - attempt.began });
   attempt.request.abort();
-  say(state === 'met' ? `entry ${attempt.sequence} has its copies` : 'no longer waiting; the message stays in the log');
+  const fate = attempt.sequence === null ? 'the log may lack the message' : 'the message stays in the log';
+  say(state === 'met' ? `entry ${attempt.sequence} has its copies` : `no longer waiting; ${fate}`);
   draw();
   refresh(attempt);
 }

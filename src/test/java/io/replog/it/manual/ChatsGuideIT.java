@@ -190,6 +190,24 @@ class ChatsGuideIT {
   }
 
   @Test
+  void aFrozenMasterHoldsUpNeitherANewWindowNorTheNextQuestion() throws Exception {
+    cluster = plan().masters(2).make();
+    TestNode first = cluster.start().active();
+    open("stalled", replaced(server(), "15_000", "5000"));
+    ask("a");
+
+    first.process().pause();
+    page.setDefaultTimeout(40_000); // the client alone waits 50 s for a silent node
+    page.reload();
+    awaitMessages("a");
+
+    Wait.until(
+        "the standby takes a question",
+        Duration.ofSeconds(40),
+        () -> post("/ask", Map.of("text", "b")).status() == 200);
+  }
+
+  @Test
   void anOutageShowsAndTheQuestionStaysInItsField() throws Exception {
     open("stranded", replaced(server(), "10_000", "3000"));
     worker(ECHOING_MODEL);
@@ -223,7 +241,8 @@ class ChatsGuideIT {
   void aQuestionOrAnEditWhoseResponseIsLostIsStoredOnce() throws Exception {
     open("repeater", server());
     loseNextResponse(() -> submit("a"));
-    page.click("#ask"); // in a new chat, and before the answer
+    page.reload();
+    submit("a"); // in a new chat, and before the answer
     awaitAsked("a");
     Program worker = worker(ECHOING_MODEL);
     awaitMessages("a", "(a)");

@@ -1,5 +1,7 @@
 """Pages of history, forks and lifetimes."""
 
+import dataclasses
+import pickle
 import re
 from datetime import datetime, timedelta, timezone
 
@@ -48,6 +50,15 @@ class Blocking(Test):
             self.node.append(f"{self.name}/bytes", data, create=True)
         page = client.read(f"{self.name}/bytes", limit=2)
         self.assertEqual([one.data for one in (page, *page.appends)], [b"\0\xff7", b"\0\xff", b"7"])
+
+    def test_a_page_is_a_plain_dataclass_also_before_the_first_use_of_its_appends(self):
+        end = self.node.append(self.name, 1, create=True)
+        start = self.node.read(self.name, last=1).start
+        expected = replog.HistoryPage(self.name, [1], b"", end, False, 0, start, [replog.Append(end, [1], b"")])
+        for copy in (lambda page: page), dataclasses.replace, lambda page: pickle.loads(pickle.dumps(page)):
+            self.assertEqual(copy(page := self.node.read(self.name, last=1)), expected)
+        self.assertIs(page.appends, page.appends)
+        self.assertFalse(hasattr(page, "other"))
 
     def test_a_read_backwards_never_joins_two_streams_of_one_name(self):
         def replaced(request):

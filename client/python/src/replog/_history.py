@@ -6,7 +6,7 @@ from collections.abc import Awaitable, Callable, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from functools import partial
-from typing import Any, Protocol, overload
+from typing import TYPE_CHECKING, Any, Protocol, overload
 
 from ._cluster import Cluster
 from ._errors import DecodeError, GoneError, named
@@ -45,6 +45,18 @@ class HistoryPage(Page):
     appends: list[Append]
     """The oldest first."""
 
+    if not TYPE_CHECKING:  # a type checker would accept any name
+
+        def __getattr__(self, name: str) -> list[Append]:
+            """Builds `appends` at its first use, because most callers need only the values."""
+            if name != "appends":
+                return object.__getattribute__(self, name)  # raises the usual error
+            appends = [
+                Append(one["offset"], one.get("messages", []), _data_of(one), time_of(one.get("time")))
+                for one in self._wire
+            ]
+            return self.__dict__.setdefault(name, appends)
+
 
 class Read[Plain, History](Protocol):
     """The type of a client's method `read`, whose result depends on its options."""
@@ -78,7 +90,7 @@ class _Part:
 
     start: str
     end: str
-    appends: list[Append]
+    appends: list[dict[str, Any]]
     skipped: int
     closed: bool
     is_at_end: bool
@@ -118,9 +130,20 @@ async def read_history(
         whole = await _forwards(get, offset, _count("limit", limit, 1))
     else:
         whole = await _backwards(get, NOW if before is None else before, _count("last", last, 0))
-    values = [value for one in whole.appends for value in one.values]
-    data = b"".join([one.data for one in whole.appends])
-    return HistoryPage(name, values, data, whole.end, whole.closed, whole.skipped, whole.start, whole.appends)
+    return _page(name, whole)
+
+
+def _page(name: str, whole: _Part) -> HistoryPage:
+    page, wire = object.__new__(HistoryPage), whole.appends
+    values = [value for one in wire for value in one.get("messages", ())]
+    data = b"" if values else b"".join(map(_data_of, wire))
+    page.__dict__.update(stream=name, values=values, data=data, offset=whole.end, start=whole.start)
+    page.__dict__.update(closed=whole.closed, skipped=whole.skipped, _wire=wire)
+    return page
+
+
+def _data_of(wire: dict[str, Any]) -> bytes:
+    return base64.b64decode(wire["base64"]) if "base64" in wire else b""
 
 
 def _count(option: str, value: object, least: int) -> int:
@@ -157,14 +180,5 @@ def _part(name: str, response: Response) -> _Part:
     wire, cause = decode(response.content)
     if cause:
         raise named(DecodeError, cause, name)
-    appends = [
-        Append(
-            one["offset"],
-            one.get("messages", []),
-            base64.b64decode(one["base64"]) if "base64" in one else b"",
-            time_of(one.get("time")),
-        )
-        for one in wire["appends"]
-    ]
     skipped = int(headers.get("replog-skipped", 0))
-    return _Part(start, end, appends, skipped, closed, closed or "stream-up-to-date" in headers)
+    return _Part(start, end, list(wire["appends"]), skipped, closed, closed or "stream-up-to-date" in headers)

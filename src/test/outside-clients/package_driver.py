@@ -15,6 +15,7 @@ import re
 import sys
 import threading
 from collections.abc import AsyncIterable, Iterator
+from datetime import datetime
 
 import replog
 
@@ -26,6 +27,8 @@ output = threading.Lock()
 def plain(value):
     if isinstance(value, bytes):
         return base64.b64encode(value).decode()
+    if isinstance(value, datetime):
+        return value.isoformat()
     if isinstance(value, replog.ReplogError):
         return {"name": type(value).__name__, "text": str(value), "problem": value.problem, "stream": value.stream}
     if isinstance(value, Exception):

@@ -112,7 +112,7 @@ class JobsTest {
     assertThat(totals())
         .extracting("streams", "parked")
         .isEqualTo(limit == 0 ? List.of(1L, 0L) : List.of(0L, 1L));
-    assertThat(row("o/flood/7").job("reader").attempts()).isBetween(3, limit == 0 ? 7 : 5);
+    assertThat(row("o/flood/7").job("reader").attempts()).isEqualTo(limit == 0 ? 7 : 5);
   }
 
   @ParameterizedTest

@@ -8,23 +8,33 @@ import io.replog.http.access.RequestAuthenticator;
 import io.replog.http.problem.ProblemException;
 import io.replog.http.read.ReadableLog;
 import io.replog.http.response.ClientConnection;
+import io.replog.http.response.ReaderThreads;
 import io.replog.http.stream.StreamReads;
 import io.replog.node.api.Node.Cancellable;
 import io.replog.node.read.FeedWaiters;
 import io.replog.trust.Caller;
+import jakarta.inject.Named;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 
 /** Serves {@code GET /v1/feed}. A request counts as one event stream, like a poll. */
 @Controller
 final class FeedController {
   private final StreamReads reads;
   private final ReadableLog log;
+  private final Executor rebuilds;
   private final FeedWaiters waiters;
   private final FeedMetrics metrics;
 
-  FeedController(StreamReads reads, ReadableLog log, FeedWaiters waiters, FeedMetrics metrics) {
+  FeedController(
+      StreamReads reads,
+      ReadableLog log,
+      @Named(ReaderThreads.REBUILDS) Executor rebuilds,
+      FeedWaiters waiters,
+      FeedMetrics metrics) {
     this.reads = reads;
     this.log = log;
+    this.rebuilds = rebuilds;
     this.waiters = waiters;
     this.metrics = metrics;
   }
@@ -36,7 +46,7 @@ final class FeedController {
     query.prefixes().list().forEach(prefix -> requireAccess(client.caller(), prefix));
     Cancellable place = reads.tails().admit(client);
     Cancellable counted = metrics.opened();
-    return new FeedRead(reads, log, waiters, metrics, query, client)
+    return new FeedRead(reads, log, rebuilds, waiters, metrics, query, client)
         .start()
         .whenComplete(
             (_, _) -> {

@@ -43,6 +43,7 @@ final class FeedRead {
 
   private final StreamReads reads;
   private final ReadableLog log;
+  private final Executor rebuilds;
   private final FeedMetrics metrics;
   private final FeedQuery query;
   private final ClientConnection client;
@@ -60,12 +61,14 @@ final class FeedRead {
   FeedRead(
       StreamReads reads,
       ReadableLog log,
+      Executor rebuilds,
       FeedWaiters waiters,
       FeedMetrics metrics,
       FeedQuery query,
       ClientConnection client) {
     this.reads = reads;
     this.log = log;
+    this.rebuilds = rebuilds;
     this.metrics = metrics;
     this.query = query;
     this.client = client;
@@ -123,13 +126,20 @@ final class FeedRead {
 
   private void page(View view, FeedPage.Table table) {
     FeedPage.Start from = start;
-    long needed =
-        from instanceof FeedCursor cursor && !table.hasWaitedAt(cursor)
-            ? cursor.position() + 1
-            : Long.MAX_VALUE;
+    long first =
+        switch (from) {
+          case FeedCursor at -> 1 + (table.hasWaitedAt(at) ? table.quietUpTo() : at.position());
+          case FeedPage.Now _ -> table.applied() + 1;
+          case FeedPage.Oldest _, FeedPage.Since _ -> 1;
+        };
     try {
       var _ =
-          log.walk(needed, entries -> read(from, table, entries), () -> !pending.isAnswered())
+          log.scan(
+                  first,
+                  table.applied(),
+                  rebuilds,
+                  entries -> read(from, table, entries),
+                  () -> !pending.isAnswered())
               .whenCompleteAsync(
                   (result, failure) -> {
                     if (result == null) {

@@ -48,6 +48,9 @@ public final class ReadableLog {
   /** A page of old data ends after this time, so that the next reader gets the thread. */
   private static final long OLD_PAGE_NANOS = 100_000_000;
 
+  /** A scan of fewer entries counts as a live read. */
+  private static final long LIVE_ENTRIES = 10_000;
+
   private final Node node;
   private final WholeLog whole;
   private final MessageHistory history;
@@ -246,16 +249,35 @@ public final class ReadableLog {
   public <T> CompletableFuture<T> walk(
       long needed, Function<EntryLookup, T> work, BooleanSupplier isWanted) {
     CompletableFuture<T> result = new CompletableFuture<>();
-    walk(whole.isOld(needed) ? Reach.OLD : Reach.SHORT, work, isWanted, result);
+    Reach reach = whole.isOld(needed) ? Reach.OLD : Reach.SHORT;
+    walk(reach, threads(reach), work, isWanted, result);
+    return result;
+  }
+
+  /**
+   * Like {@link #walk}, for work that reads the entries from {@code first} to {@code last} in
+   * order. If these are old or many, it begins on the given threads, and so delays no other read.
+   */
+  public <T> CompletableFuture<T> scan(
+      long first,
+      long last,
+      Executor whenBehind,
+      Function<EntryLookup, T> work,
+      BooleanSupplier isWanted) {
+    if (last - first < LIVE_ENTRIES && !whole.isOld(first)) {
+      return walk(first, work, isWanted);
+    }
+    CompletableFuture<T> result = new CompletableFuture<>();
+    walk(Reach.OLD, whenBehind, work, isWanted, result);
     return result;
   }
 
   private <T> void walk(
       Reach reach,
+      Executor threads,
       Function<EntryLookup, T> work,
       BooleanSupplier isWanted,
       CompletableFuture<T> result) {
-    Executor threads = threads(reach);
     threads.execute(
         () -> {
           try {
@@ -265,7 +287,7 @@ public final class ReadableLog {
           } catch (EntryLookup.OutOfReach e) {
             // the archive's threads take long frames too
             Reach next = e.needed().mayUseArchive() ? Reach.LONG_ARCHIVE : e.needed();
-            walk(next, work, isWanted, result);
+            walk(next, threads(next), work, isWanted, result);
           } catch (RolledBackException e) {
             result.completeExceptionally(new ProblemException(HistoryProblems.rolledBack(e)));
           } catch (Throwable e) {

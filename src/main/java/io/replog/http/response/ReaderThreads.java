@@ -38,8 +38,14 @@ public final class ReaderThreads {
   /** A thread for old frames that another node needs for a repair, which replays must not delay. */
   public static final String REPAIRS = "repairs";
 
+  /**
+   * Threads for the pages of feeds that are far behind. Such a page keeps a CPU busy, so these
+   * threads are as few as the {@link #LONG_READERS}.
+   */
+  public static final String REBUILDS = "rebuilds";
+
   private static final int THREADS = 4;
-  private static final int MAX_LONG_READER_THREADS = 2;
+  private static final int MAX_BUSY_THREADS = 2;
 
   /**
    * Starts all threads at once. If the system allows too few threads, the node then fails at its
@@ -56,8 +62,14 @@ public final class ReaderThreads {
   @Named(LONG_READERS)
   @Bean(preDestroy = "shutdown")
   Pool longReaders() {
-    int processors = Runtime.getRuntime().availableProcessors();
-    return new Pool(Math.clamp(processors / 2, 1, MAX_LONG_READER_THREADS), "long-reader-");
+    return new Pool(busyThreads(), "long-reader-");
+  }
+
+  @Context
+  @Named(REBUILDS)
+  @Bean(preDestroy = "shutdown")
+  ThreadPoolExecutor rebuilds() {
+    return new Started(busyThreads(), "feed-reader-");
   }
 
   @Context
@@ -72,6 +84,10 @@ public final class ReaderThreads {
   @Bean(preDestroy = "shutdown")
   ThreadPoolExecutor lists() {
     return new Started(1, "list-reader-");
+  }
+
+  private static int busyThreads() {
+    return Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 1, MAX_BUSY_THREADS);
   }
 
   static class Started extends ThreadPoolExecutor {

@@ -13,13 +13,17 @@ import io.replog.http.harness.Api;
 import io.replog.http.harness.ApiDocument;
 import io.replog.http.harness.ScriptedStreams;
 import io.replog.http.response.MemoryBudget;
+import io.replog.http.response.ReaderThreads;
 import io.replog.node.api.MasterApi.ReadPermit;
 import io.replog.observability.Meters;
 import java.net.http.HttpRequest.BodyPublishers;
 import java.time.Instant;
+import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -61,6 +65,49 @@ class FeedTest {
     assertThat(streams.renewed).isEmpty();
     assertThat(api.send(api.request("/v1/stream/b").HEAD().build()).header("Replog-Stream-Id"))
         .isEqualTo("00000002");
+  }
+
+  @Test
+  void aFeedThatIsFarBehindNeedsNoThreadOfOtherReaders() {
+    feed.commit("a=1");
+    String behind = feed.page("").cursor();
+    String[] many = Collections.nCopies(100, "b=0").toArray(String[]::new);
+    IntStream.range(0, 101).forEach(_ -> feed.commit(many));
+    feed.commit("a=2");
+    var readers = (ReaderThreads.Pool) api.threads(ReaderThreads.READERS);
+
+    whileBusy(
+        List.of(readers, readers.forOldData()),
+        () -> {
+          assertThat(feed.page("limit=1").changes()).containsExactly("a=1");
+          assertThat(feed.page("limit=1&after=" + behind).changes()).hasSize(100);
+        });
+  }
+
+  @Test
+  void aLiveFeedDoesNotWaitForRebuilds() {
+    IntStream.range(0, 18).forEach(_ -> api.node.append("m".repeat(1_000_000)));
+    feed.commit("a=1");
+
+    whileBusy(
+        List.of(api.threads(ReaderThreads.REBUILDS)),
+        () -> {
+          String cursor = feed.page("after=now").cursor();
+          feed.commit("a=2");
+          assertThat(feed.page("after=" + cursor).changes()).containsExactly("a=2");
+        });
+  }
+
+  private static void whileBusy(List<ThreadPoolExecutor> pools, Runnable reads) {
+    var released = new CompletableFuture<Void>();
+    for (ThreadPoolExecutor pool : pools) {
+      IntStream.range(0, pool.getPoolSize()).forEach(_ -> pool.execute(released::join));
+    }
+    try {
+      reads.run();
+    } finally {
+      released.complete(null);
+    }
   }
 
   @Test

@@ -15,6 +15,7 @@ import io.replog.sim.harness.SimNode;
 import io.replog.sim.harness.Trace;
 import io.replog.sim.harness.Violation;
 import io.replog.sim.replication.Invariants;
+import io.replog.sim.seeds.Hazard;
 import io.replog.sim.streams.StreamWrite.Numbered;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -238,7 +239,7 @@ public final class StreamClients {
           }
           invariants.beforeAnswer(node);
           trace.note(node.id() + " answers " + shared + ": " + outcomes);
-          count("shared request");
+          count(Hazard.SHARED_WRITES.name());
           Map<String, Integer> versions = new HashMap<>();
           for (int i = 0; i < shared.size(); i++) {
             StreamWrite write = shared.get(i);
